@@ -5,6 +5,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/internal/accepted"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 )
@@ -26,7 +27,7 @@ func (t *Tracker) Acceptance() mesh.Acceptance {
 }
 
 // hidePartitions takes the paths of declared partitions out of the view of a round, and returns their faults.
-func (t *Tracker) hidePartitions(in *Input, standings *standing.Round) (partitions []*finding.Candidate) {
+func (t *Tracker) hidePartitions(in *Input, standings *standing.Round) (partitions accepted.Partitions) {
 	if !t.accepted.IsEmpty() {
 		labels := func(node string) map[string]string { return in.Nodes[node].Labels }
 		in.View, partitions = t.accepted.Begin(in.View, in.Now, labels, standings)
@@ -44,20 +45,26 @@ func (t *Tracker) decide(candidates ...*finding.Candidate) {
 	}
 }
 
-// outlastsRestarts reports whether a fault counts as lasting while the agents that observe it restart. One whose
-// finding is accepted by now does not, since it could hide a new fault while the verdict is ok.
-func (t *Tracker) outlastsRestarts(key finding.Key) bool {
-	return t.alerts.IsRestarting(key) && !t.accepted.Accepts(t.alerts.Firing(key))
+// standingOf returns that of the finding for a candidate's key. An accepted one never counts as stopped, since it could
+// hide a new fault while the verdict is ok.
+func (t *Tracker) standingOf(key finding.Key) inhibit.Standing {
+	switch open := t.alerts.Firing(key); {
+	case open == nil:
+		return inhibit.NoFinding
+	case t.alerts.IsStopped(key) && !t.accepted.Accepts(open):
+		return inhibit.Stopped
+	}
+	return inhibit.Running
 }
 
 // findingsOf returns the findings of a round, with the accepted ones marked.
 func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.View) (findings []Finding) {
 	var entries map[string]*mesh.AcceptedEntry
 	if !t.accepted.IsEmpty() {
-		alerts, entries = t.accepted.End(accepted.Outcome{
+		entries = t.accepted.End(accepted.Outcome{
 			Alerts: alerts, OfPaths: found.ofPaths, Explained: found.explained,
 			Results: t.faults.AcceptedResults(found.candidates),
-		}, t.now)
+		})
 	}
 	for i := range alerts {
 		f := findingOf(&alerts[i], v)

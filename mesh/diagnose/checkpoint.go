@@ -11,10 +11,10 @@ import (
 // Incident is an open finding as a checkpoint holds it. Its JSON is a stored format.
 type Incident = track.Record
 
-// Incidents returns the open findings of the last round for a checkpoint: those of the account, the others by
-// severity, and declared partitions last.
+// Incidents returns the open findings of the last round for a checkpoint: those of the account, and then the
+// others by severity.
 func (t *Tracker) Incidents() []Incident {
-	incidents := slices.Concat(t.leftovers.alerts.Save(), t.alerts.Save(), t.accepted.Save())
+	incidents := slices.Concat(t.leftovers.alerts.Save(), t.alerts.Save())
 	for i := range incidents {
 		incidents[i].Explains = t.peaks[incidents[i].ID]
 	}
@@ -23,7 +23,7 @@ func (t *Tracker) Incidents() []Incident {
 
 // Adopt gives open findings the ID, key, start and labels under which another server has published the same faults.
 func (t *Tracker) Adopt(incidents []Incident) {
-	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
+	diagnosed, leftOver := splitIncidents(incidents)
 	t.alerts.Adopt(diagnosed)
 	t.leftovers.alerts.Adopt(leftOver)
 	t.peaks.inherit(incidents)
@@ -32,7 +32,7 @@ func (t *Tracker) Adopt(incidents []Incident) {
 // Restore is Adopt for a server that continues the work of another one. It also opens the incidents that it has not
 // observed itself, until probes confirm or close them. The next round returns them.
 func (t *Tracker) Restore(incidents []Incident, now time.Time) {
-	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
+	diagnosed, leftOver := splitIncidents(incidents)
 	t.alerts.Restore(diagnosed, now)
 	t.leftovers.inherit(incidents)
 	t.leftovers.alerts.Restore(leftOver, now)

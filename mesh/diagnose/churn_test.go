@@ -102,30 +102,6 @@ func TestADeletedNodeYieldsNothing(t *testing.T) {
 	w.onlyEver()
 }
 
-// An autoscaler ends the machine without a word to the agents, and deletes the Node later.
-func TestANodeThatIsScaledDownYieldsNothing(t *testing.T) {
-	w := newWorld(t, 4, nil).start()
-	w.facts = map[string]NodeFacts{"node3": {Leaving: true}}
-	w.inject(fault{path: func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, 2) },
-		silent: func(at place) bool { return at.node == 2 }})
-	w.run(60 * time.Second)
-	w.onlyEver()
-	w.facts = map[string]NodeFacts{"node3": {NotReady: true}} // the autoscaler has given up
-	w.expect(w.run(10*time.Second), truth{kind: causes.NodeDown, nodes: []int{2}})
-}
-
-func TestALeavingNodeHidesNoOtherFault(t *testing.T) {
-	w := newWorld(t, 5, nil).start()
-	w.facts = map[string]NodeFacts{"node3": {Leaving: true}}
-	w.inject(fault{path: func(from, to place) (effect, bool) {
-		return dies(true, true), touches(from, to, 2) || touches(from, to, 4)
-	}, silent: func(at place) bool { return at.node == 2 || at.node == 4 }})
-	found := w.run(20 * time.Second)
-	if len(found) != 1 || !slices.Contains(found[0].Location.Nodes, "node5") {
-		t.Errorf("found %v", found)
-	}
-}
-
 // The pods of a node that died are told to go when somebody rolls them out anew, and nobody there hears it.
 func TestTerminatingPodsOfADeadNodeDoNotHideIt(t *testing.T) {
 	w := newWorld(t, 4, nil).start()

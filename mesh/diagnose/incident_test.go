@@ -73,7 +73,7 @@ func TestIncident_MergesIntoTheOldest(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 12, nil).start()
 	w.inject(overlayCut(2))
-	oldest := w.oneAfter(15)
+	oldest := w.oneAfter(330) // the next node is then a fault of its own
 	w.faults = append(w.faults, overlayCut(0))
 	w.seconds(15)
 	w.faults = append(w.faults, overlayCut(1, 3))

@@ -55,7 +55,7 @@ type Input struct {
 type NodeFacts struct {
 	// Gone nodes were deleted: their agents, if any still run, are nobody's concern.
 	Gone bool
-	// Leaving nodes are being deleted or scaled down: that they fall silent is no fault.
+	// Leaving nodes are being deleted or scaled down. That excuses nothing by itself: the view's absences do.
 	Leaving bool
 	// Cordoned nodes take no new pods; NotReady ones have not been heard of by the control plane.
 	Cordoned, NotReady bool
@@ -113,7 +113,7 @@ func (in *Input) standingInput() standing.Input {
 	facts := func(node string) standing.Facts {
 		f, isListed := nodes[node]
 		return standing.Facts{
-			IsListed: isListed, IsGone: f.Gone, IsDeparting: f.Leaving, IsNotReady: f.NotReady,
+			IsListed: isListed, IsGone: f.Gone, IsNotReady: f.NotReady,
 			Machine: f.Machine, BootID: f.BootID,
 		}
 	}

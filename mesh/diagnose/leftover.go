@@ -119,7 +119,7 @@ func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding 
 	t.leftovers.alerts.Begin(in.Now)
 	alerts := t.leftovers.alerts.Update(track.Round{
 		Candidates: candidates, Explained: inhibit.Explained{}, Standings: standings,
-		Sample: func(c *finding.Candidate) [probe.States]int { return leftover.Sample(c, standings, in.Now) },
+		Observe: func(c *finding.Candidate) track.Outcome { return outcomeOf(leftover.Sample(c, standings, in.Now)) },
 	})
 	findings := slices.Clone(t.diagnosed)
 	for i := range alerts {

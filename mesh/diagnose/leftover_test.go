@@ -154,15 +154,18 @@ func TestLeftover_DNSThatComesAndGoesIsOneAlert(t *testing.T) {
 
 // Each fault is named at once, and ends before its finding could alert.
 func TestLeftover_ShortNamedFaultsAlertByTheirOwnFinding(t *testing.T) {
-	for _, pause := range []time.Duration{20 * time.Second, 35 * time.Second, 75 * time.Second} {
+	// A fault that reaches the next node at once, or while the last finding is held, continues that finding.
+	for pause, want := range map[time.Duration]int{20 * time.Second: 1, 35 * time.Second: 3, 75 * time.Second: 5} {
 		w := startProbingServices(t, 5)
 		openFor, hasAlerted := map[string]time.Duration{}, false
+		isNamed := map[string]bool{}
 		watch := func(d time.Duration) {
 			for range d / time.Second {
 				for _, f := range w.follow(time.Second) {
 					if f.Kind == causes.Unexplained {
 						t.Fatalf("pauses of %v: %s", pause, f.Headline())
 					}
+					isNamed[f.Location.Culprit] = true
 					openFor[f.ID] += time.Second
 					hasAlerted = hasAlerted || openFor[f.ID] >= 45*time.Second
 				}
@@ -174,8 +177,8 @@ func TestLeftover_ShortNamedFaultsAlertByTheirOwnFinding(t *testing.T) {
 			w.heal()
 			watch(pause)
 		}
-		if len(openFor) != 5 || !hasAlerted {
-			t.Errorf("pauses of %v: the findings were open for %v", pause, openFor)
+		if len(isNamed) != 5 || len(openFor) != want || !hasAlerted {
+			t.Errorf("pauses of %v: the findings named %v, and were open for %v", pause, isNamed, openFor)
 		}
 		if open := w.follow(time.Minute); len(open) > 0 {
 			t.Errorf("pauses of %v: %s outlasts its repair", pause, open[0].Title)

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -27,15 +28,35 @@ type recovery struct {
 	checks *checks.Input
 }
 
-// sample counts the states of some paths, results or agents of a finding, from which the tracker learns whether it has
-// recovered. It counts none if its subject was removed.
+// observe returns what the paths, results or agents of a finding show now.
+func (r *recovery) observe(c *finding.Candidate) track.Outcome { return outcomeOf(r.sample(c)) }
+
+func outcomeOf(states [probe.States]int) track.Outcome {
+	ok, failing := states[probe.OK], states[probe.Failing]
+	answering := ok + states[probe.Degraded]
+	switch {
+	case states == [probe.States]int{}:
+		return track.Removed
+	case failing > 10*answering:
+		return track.Failing
+	case states[probe.Unknown] > 2*(answering+failing):
+		return track.Unobserved
+	case failing > answering:
+		return track.PartlyFailing
+	case 2*ok < answering+failing:
+		return track.Recovering
+	}
+	return track.Repaired
+}
+
+// sample counts the states of some of them. It counts none if they were removed.
 func (r *recovery) sample(c *finding.Candidate) (states [probe.States]int) {
 	switch {
 	case r.isRemoved(c):
 		return states
 	case c.Key.Topic == finding.APIAccess: // it rests on no report
 		return [probe.States]int{probe.OK: 1}
-	case awaitsReturn(r.Round, c), !isAnyReporting(r.View.Unexcused()):
+	case awaitsReturn(r.Round, c), r.tracker.accepted.HidesUnobserved(c), !isAnyReporting(r.View.Unexcused()):
 		return unobserved
 	case c.Key.Topic.IsAboutAgents():
 		states = r.sampleAgents(c)

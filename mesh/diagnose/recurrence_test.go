@@ -65,7 +65,7 @@ func TestTracker_KeepsAnotherFaultAtTheSamePlaceApart(t *testing.T) {
 	first := w.step(time.Second)
 	w.inject(fault{path: func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, 2) }})
 	found := w.run(10 * time.Second)
-	if len(first) != 1 || len(found) != 1 || found[0].Key != first[0].Key || found[0].ID == first[0].ID ||
+	if len(first) != 1 || len(found) != 1 || found[0].Key == first[0].Key || found[0].ID == first[0].ID ||
 		strings.Contains(found[0].Summary, "Recurring") {
 		t.Errorf("first %v, then %v", sentences("", first), sentences("", found))
 	}

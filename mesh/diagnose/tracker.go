@@ -76,18 +76,19 @@ func (t *Tracker) Round(in Input) []Finding {
 		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady, API: in.API,
 	}
 	r.Systems = sync.OnceValue(func() map[string]mesh.NodeSystem { return systemsOf(view, nodes) })
-	found := t.evaluate(&in, r, partitions)
+	found := t.evaluate(&in, r, partitions.Impacts)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
 		return t.isExpectedSilence(&in, standings, c)
 	})
+	t.decide(partitions.Candidates...)
 	alerts := t.alerts.Update(track.Round{
-		Candidates: found.candidates, Explained: found.explained, Standings: standings, ComesAndGoes: t.comesAndGoes,
-		Held:   t.leftovers.held,
-		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
+		Candidates: slices.Concat(found.candidates, partitions.Candidates), Explained: found.explained,
+		Standings: standings, ComesAndGoes: t.comesAndGoes, Held: t.leftovers.held,
+		Observe: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).observe,
 	})
 	t.diagnosed = t.findingsOf(alerts, &found, in.View)
-	t.faults.Prolong(found.ofPaths, t.outlastsRestarts)
-	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
+	t.faults.End(func(key finding.Key) inhibit.Standing { return t.standingOf(found.explained.Final(key)) })
+	alerts = slices.DeleteFunc(alerts, func(a track.Alert) bool { return t.accepted.Declares(a.Key) })
 	t.pending, t.panics, t.meshSize = nil, r.Panics, in.View.Len()
 	for _, c := range found.candidates {
 		if in.View.IsSampled() && c.Class != locate.Fine && t.alerts.Firing(c.Key) == nil {
@@ -107,7 +108,7 @@ func (t *Tracker) Round(in Input) []Finding {
 }
 
 // begin decides whose data counts in a round, and hides the declared partitions from its view.
-func (t *Tracker) begin(in *Input) (_ *standing.Round, partitions []*finding.Candidate) {
+func (t *Tracker) begin(in *Input) (_ *standing.Round, partitions accepted.Partitions) {
 	if in.Now.Before(t.now) { // a clock that is set back must not make a finding younger
 		in.Now = t.now
 	}

@@ -316,7 +316,6 @@ func (t *Tracker) facts() map[string]diagnose.NodeFacts {
 	}
 	facts := make(map[string]diagnose.NodeFacts, len(t.cluster.Nodes)+len(t.gone))
 	for name, n := range t.cluster.Nodes {
-		n.Leaving = false // the diagnosis would excuse its silence without a limit
 		facts[name] = n.NodeFacts
 	}
 	for name := range t.gone {

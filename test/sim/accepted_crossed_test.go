@@ -254,7 +254,7 @@ func TestAccepted_AChangeOfTheListKeepsOtherFindings(t *testing.T) {
 	a.tracker.Accept(nil)
 	v := a.View()
 	found := a.tracker.Round(diagnose.Input{View: v, Now: v.Generated})
-	if len(found) != 1 || found[0].ClosedAt == nil {
+	if len(found) != 1 || found[0].ID != id || !found[0].Counts() {
 		t.Errorf("without its entry: %+v", found)
 	}
 	if got := a.judge(); got.State != probe.Failing {

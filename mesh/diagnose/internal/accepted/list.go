@@ -28,8 +28,6 @@ type List struct {
 	entries []*entry
 	// replaced are the partitions of the previous entries, until the next round.
 	replaced []*partition
-	// restored are the findings of another server's partitions, until the next round.
-	restored []track.Alert
 	// lastPartition is the number in the key of the newest one.
 	lastPartition int
 	view          *mesh.View
@@ -93,13 +91,19 @@ func (e *entry) allowsSilence() bool {
 }
 
 // IsEmpty reports whether a round has nothing to do with the list.
-func (l *List) IsEmpty() bool { return len(l.entries)+len(l.replaced) == 0 }
+func (l *List) IsEmpty() bool { return len(l.entries) == 0 }
+
+// Partitions are the declared ones that a round has hidden.
+type Partitions struct {
+	// Impacts explain failed requests, also for a while after a partition has ended. Candidates are for the tracker.
+	Impacts, Candidates []*finding.Candidate
+}
 
 // Begin starts a round. It returns the view to diagnose and the partitions that this hides, and marks the agents that
 // they keep from reporting as separated.
 func (l *List) Begin(
 	v *mesh.View, now time.Time, labels func(node string) map[string]string, standings *standing.Round,
-) (_ *mesh.View, partitions []*finding.Candidate) {
+) (_ *mesh.View, partitions Partitions) {
 	l.view, l.names = v, l.names[:0]
 	for i := range v.Len() {
 		if node := v.Agent(i).Node; i == 0 || node != v.Agent(i-1).Node {
@@ -116,17 +120,19 @@ func (l *List) Begin(
 		if e.partition == nil {
 			e.partition = l.partitionFor(e)
 		}
-		l.resume(e.partition, now)
 		e.partition.observe(v, standings, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
 			sets = append(sets, own...)
-			partitions = append(partitions, e.partition.candidate(own))
+			partitions.Impacts = append(partitions.Impacts, e.partition.impact(own))
+		}
+		if e.partition.isObserved(e.partition.whole) {
+			partitions.Candidates = append(partitions.Candidates, e.partition.finding(v))
 		}
 		for _, i := range e.partition.silentAgents(v) {
 			standings.Agents[i] |= standing.Separated
 		}
 	}
-	l.hidden, l.restored = l.hidden.Next(sets), nil
+	l.hidden, l.replaced = l.hidden.Next(sets), nil
 	return v.Hiding(l.hidden), partitions
 }
 
@@ -139,7 +145,7 @@ func (l *List) partitionFor(e *entry) *partition {
 		}
 	}
 	l.lastPartition = max(l.lastPartition+1, e.number)
-	key := finding.PathKey(locate.ScopeGroups, locate.Unreachable, declared, strconv.Itoa(l.lastPartition))
+	key := finding.PathKey(locate.ScopeGroups, locate.Unreachable, "entry", strconv.Itoa(l.lastPartition))
 	return &partition{entry: e, key: key}
 }
 
@@ -172,23 +178,21 @@ type Outcome struct {
 	Results map[finding.ResultID]bool
 }
 
-// End ends a round. It returns the alerts together with those of declared partitions, and by their IDs the entries
-// that accept them.
-func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[string]*mesh.AcceptedEntry) {
+// End ends a round. It returns the entries that accept alerts, by the IDs of these.
+func (l *List) End(o Outcome) (by map[string]*mesh.AcceptedEntry) {
 	for _, e := range l.entries {
 		e.hasMatch, e.hasPaths, e.exceeded = false, false, ""
 		e.hasLoss = false
 		e.results = nil
 	}
 	c := newCover(l.view)
-	alerts, by = o.Alerts, l.matchAlerts(o.Alerts, c)
+	by = l.matchAlerts(o.Alerts, c)
 	for _, f := range o.OfPaths { // a finding lists the paths that it had when it opened, for some of its nodes
 		if c.findings[o.Explained.Final(f.Key)] {
 			c.addPaths(f)
 		}
 	}
 	c.addResults(o.Results)
-	alerts = append(alerts, l.partitionAlerts(by, now)...)
 	for _, e := range l.entries {
 		if e.partition != nil {
 			c.addPartition(e.partition)
@@ -205,34 +209,26 @@ func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[strin
 		paths = l.acceptance.Paths.Next(sets)
 	}
 	l.acceptance, l.view = mesh.Acceptance{Paths: paths, Silent: c.silent, Results: c.results}, nil
-	return alerts, by
+	return by
 }
 
-// partitionAlerts returns those of the declared partitions, and adds the entries of the accepted ones to a map.
-func (l *List) partitionAlerts(by map[string]*mesh.AcceptedEntry, now time.Time) (alerts []track.Alert) {
-	all := l.replaced
-	for _, p := range all {
-		p.isExpired, p.now = true, now
-	}
+// declaring returns the entry whose partition has a key, or nil.
+func (l *List) declaring(key finding.Key) *entry {
 	for _, e := range l.entries {
-		if e.partition != nil {
-			all = append(all, e.partition)
+		if e.partition != nil && e.partition.key == key && !e.isExpired {
+			return e
 		}
 	}
-	for _, p := range all {
-		a := p.alert(l.view)
-		if a == nil {
-			continue
-		}
-		alerts = append(alerts, *a)
-		entries := []*entry{p.entry}
-		if a.Extent.IsSilent && !p.allowsSilence() {
-			entries = l.match(&a.Candidate)
-		}
-		l.mark(a, entries, by)
-	}
-	l.replaced = nil
-	return alerts
+	return nil
+}
+
+// Declares reports whether a key is that of a declared partition.
+func (l *List) Declares(key finding.Key) bool { return l.declaring(key) != nil }
+
+// HidesUnobserved reports whether a finding is that of a declared partition whose hidden paths have no results.
+func (l *List) HidesUnobserved(c *finding.Candidate) bool {
+	e := l.declaring(c.Key)
+	return e != nil && e.partition.isUnobserved
 }
 
 // mark records the entries that accept an alert, or the limits that it exceeds.
@@ -267,7 +263,7 @@ func (l *List) matchAlerts(alerts []track.Alert, c *cover) map[string]*mesh.Acce
 		l.mark(a, entries, by)
 	}
 	for i := range alerts {
-		if a := &alerts[i]; by[a.ID] != nil && a.Closed.IsZero() {
+		if a := &alerts[i]; by[a.ID] != nil && a.Closed.IsZero() && !l.Declares(a.Key) {
 			c.addFinding(&a.Candidate)
 		}
 	}

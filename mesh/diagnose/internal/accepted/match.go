@@ -34,6 +34,9 @@ func (l *List) Accepts(open *finding.Candidate) bool { return len(l.match(open))
 // match returns the entries that accept a candidate. That is the first one that fits, or several if the diagnosis has
 // merged the faults of their nodes.
 func (l *List) match(c *finding.Candidate) (entries []*entry) {
+	if e := l.declaring(c.Key); e != nil && (!c.Extent.IsSilent || e.allowsSilence()) {
+		return []*entry{e} // also while the finding still names nodes that are gone
+	}
 	var alike []*entry
 	place := c.Location
 	place.Nodes = c.AllNodes()

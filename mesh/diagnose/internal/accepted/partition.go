@@ -9,7 +9,6 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/standing"
-	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -27,12 +26,10 @@ type partition struct {
 	cuts [locate.Ways][mesh.Families][mesh.PathKinds]period
 	// silence is when no agent of the nodes has reported or answered, and whole when that or any cut was observed.
 	silence, whole period
-	// nodeNames and peerNames are those that are serving. While a whole side is absent, no repair can be observed.
+	// nodeNames and peerNames are those that are serving.
 	nodeNames, peerNames []string
-	isSideAbsent         bool
-	open                 *track.Alert
-	// restarted is when the server or many agents last did, after which paths are unknown for a moment.
-	restarted time.Time
+	// isUnobserved is set while paths that were cut have no results, so that no repair can be seen.
+	isUnobserved bool
 }
 
 // period is the time for which a condition was observed.
@@ -67,9 +64,7 @@ func (p *partition) update(of *period, isAllowed, holds bool) {
 func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Time, names []string) {
 	p.now, p.recovery = now, time.Minute+2*v.Turn()
 	p.selectSides(standings, names)
-	if standings.AreRestarting(p.nodes.Names) {
-		p.restarted = now
-	}
+	p.isUnobserved = false
 	ends := [locate.Ways][]int{locate.Out: agentsOf(v, p.nodeNames), locate.In: agentsOf(v, p.peerNames)}
 	var sources [locate.Ways][]int
 	isAnswering := false
@@ -82,6 +77,7 @@ func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Ti
 				failing, known := countPaths(v, someSources[from], destinations[to], f)
 				p.update(&p.cuts[w][f][k], p.includes(w, f, k), known > 0 && 10*failing >= 9*known)
 				isAnswering = isAnswering || failing < known
+				p.isUnobserved = p.isUnobserved || known == 0 && p.lasts(p.cuts[w][f][k])
 			}
 		}
 	}
@@ -90,16 +86,15 @@ func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Ti
 	isHidden := p.peers.IsComplement &&
 		(p.includes(locate.In, mesh.IPv4, mesh.HostToHost) || p.includes(locate.In, mesh.IPv6, mesh.HostToHost))
 	p.update(&p.silence, isHidden, isSilent && !isAnswering)
+	if !p.lasts(p.whole) {
+		p.whole = period{}
+	}
 }
 
 func (p *partition) selectSides(standings *standing.Round, names []string) {
 	isAway := func(node string) bool { return !standings.OfNode(node).Allows(standing.Member) }
-	isAbsent := func(node string) bool { return standings.OfNode(node).Has(standing.Absent) }
-	peers := slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) })
 	p.nodeNames = slices.DeleteFunc(slices.Clone(p.nodes.Names), isAway)
-	p.peerNames = slices.DeleteFunc(slices.Clone(peers), isAway)
-	p.isSideAbsent = len(p.nodeNames) == 0 && slices.ContainsFunc(p.nodes.Names, isAbsent) ||
-		len(p.peerNames) == 0 && slices.ContainsFunc(peers, isAbsent)
+	p.peerNames = slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) || isAway(node) })
 }
 
 // includes reports whether the entry allows some paths to fail.
@@ -111,8 +106,8 @@ func (p *partition) includes(w locate.Way, f mesh.Family, k mesh.PathKind) bool 
 // acceptsSilence reports whether the nodes do not report, and need not.
 func (p *partition) acceptsSilence() bool { return p.allowsSilence() && p.lasts(p.silence) }
 
-// candidate stands for some hidden paths where failed requests are explained.
-func (p *partition) candidate(paths []mesh.PathSet) *finding.Candidate {
+// impact stands for some hidden paths where failed requests are explained.
+func (p *partition) impact(paths []mesh.PathSet) *finding.Candidate {
 	return &finding.Candidate{
 		Key: p.key, Accepted: &p.Entry, Severity: causes.Critical, Suspect: &finding.Suspect{},
 		Location: finding.Location{Scope: locate.ScopeGroups}, Nodes: p.nodes.Names,

@@ -257,6 +257,9 @@ func memberOf[T comparable](list []T, calls int) func(T) bool {
 	return func(n T) bool { return set[n] }
 }
 
+// CountShared returns the number of names that two lists have in common.
+func CountShared(some, others []string) int { return locate.Count(some, memberOf(others, len(some))) }
+
 // Intersect reports whether two lists have a name in common.
 func Intersect(some, others []string) bool {
 	return slices.ContainsFunc(some, memberOf(others, len(some)))
@@ -264,9 +267,3 @@ func Intersect(some, others []string) bool {
 
 // SortedSet returns the names of a list in order, each once.
 func SortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
-
-// IsSoleSurvivorOf reports whether the location is the only node of the first part of a split. Both have the same
-// paths.
-func (l *Location) IsSoleSurvivorOf(split *Location) bool {
-	return len(l.Nodes) == 1 && len(split.Groups) == 2 && slices.Equal(l.Nodes, split.Groups[0])
-}

@@ -2,7 +2,9 @@ package finding
 
 import (
 	"cmp"
+	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -19,7 +21,31 @@ type Labels struct {
 // Labels returns those of an alert that begins with the candidate.
 func (c *Candidate) Labels() Labels {
 	node, peer := c.Location.Place()
+	if c.Location.Scope != locate.ScopePair && len(c.Location.Nodes) > 1 && c.Kind != causes.AddressConflict {
+		node, peer = "", ""
+	}
 	return Labels{Kind: c.Kind, Severity: c.Severity, Node: node, Peer: peer, Network: c.Location.Network}
+}
+
+// PublishedKey is the key of a finding that opens with the candidate. Operators silence findings by it, so it tells
+// apart the faults of one node that the diagnosis files under one key.
+func (c *Candidate) PublishedKey() Key {
+	key := c.Key
+	if c.Class == locate.Unreachable && len(c.Nodes) == 1 && c.Kind != causes.OverlayBroken {
+		key = key.With(string(GroupKind(c.Kind)))
+	}
+	if c.IsOneFamily && c.Family == mesh.IPv6 && !slices.Contains(key.Parts(), c.Family.String()) {
+		key = key.With(c.Family.String())
+	}
+	return key
+}
+
+// GroupKind counts node_down as node_unreachable, because reports time out one node at a time.
+func GroupKind(k causes.Kind) causes.Kind {
+	if k == causes.NodeDown {
+		return causes.NodeUnreachable
+	}
+	return k
 }
 
 // Place returns the one or two nodes of the location; none if it has more.

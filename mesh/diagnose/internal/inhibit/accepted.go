@@ -16,9 +16,9 @@ import (
 // that is an outage.
 const maxAcceptedShare = 0.75
 
-// mayHide reports whether a candidate may inhibit another one. If it is accepted, the other must be so too, or be no
+// MayHide reports whether a candidate may inhibit another one. If it is accepted, the other must be so too, or be no
 // more severe and on the paths that the entry allows.
-func mayHide(s, t *finding.Candidate) bool {
+func MayHide(s, t *finding.Candidate) bool {
 	if s.Accepted == nil || t.Accepted != nil {
 		return true
 	}

@@ -48,8 +48,9 @@ type phase struct {
 // and checks are diagnosed, or they would distort the pattern of the others. The zero value is empty.
 type Faults struct {
 	view *mesh.View
-	now  time.Time
-	all  map[phase]*fault
+	// lastRound is the one before now.
+	now, lastRound time.Time
+	all            map[phase]*fault
 	// byNode has those of nodes and pairs, and under "" the wider ones.
 	byNode  map[string][]*fault
 	isLossy map[string]bool
@@ -152,31 +153,31 @@ func (fs *Faults) add(c *finding.Candidate, before *fault) {
 	fs.all[id] = f
 }
 
-// Prolong keeps the last phase of the faults that restarts may hide from ending. Requests still take their paths while
-// no agent probes these.
-func (fs *Faults) Prolong(observed []*finding.Candidate, mayBeHidden func(finding.Key) bool) {
-	latest := map[finding.Key]time.Time{}
-	for _, c := range observed {
-		latest[c.Key] = fs.now
-	}
-	for _, f := range fs.all {
-		if f.last.After(latest[f.Key]) {
-			latest[f.Key] = f.last
-		}
-	}
-	for _, f := range fs.all {
-		if f.last.Equal(latest[f.Key]) && mayBeHidden(f.Key) {
-			f.last = fs.now
-		}
-	}
-}
+// Standing is that of the finding which stands for a fault.
+type Standing uint8
 
-// End ends a round. isOpen reports whether an open finding stands for the candidate with a key.
-func (fs *Faults) End(isOpen func(finding.Key) bool) {
+// The standings. The clock of a finding is stopped while the agents that observe it restart.
+const (
+	NoFinding Standing = iota
+	Running
+	Stopped
+)
+
+// End ends a round. A fault does not age while the clock of its finding is stopped: requests still take its paths while
+// no agent probes these.
+func (fs *Faults) End(standingOf func(finding.Key) Standing) {
+	isPresent := map[finding.Key]bool{}
 	for _, f := range fs.all {
-		f.hasFinding = f.hasFinding || isOpen(f.Key)
+		isPresent[f.Key] = isPresent[f.Key] || f.isPresent
 	}
-	fs.view, fs.standings = nil, nil
+	for _, f := range fs.all {
+		s := standingOf(f.Key)
+		f.hasFinding = f.hasFinding || s != NoFinding
+		if s == Stopped && !isPresent[f.Key] {
+			f.last = f.last.Add(fs.now.Sub(fs.lastRound))
+		}
+	}
+	fs.view, fs.standings, fs.lastRound = nil, nil, fs.now
 }
 
 // IsEmpty reports whether no paths have failed and no node was absent lately, so that routes do not matter.

@@ -26,8 +26,6 @@ const (
 	Delay
 	// Outlast does the same for what a fault that has ended leaves behind, until a later loss is observed.
 	Outlast
-	// Resolve closes a finding without the usual wait, because a wider one covers its paths.
-	Resolve
 )
 
 // Source is a candidate that may inhibit others, with its history if the tracker has one.
@@ -49,7 +47,7 @@ type rule struct {
 func (e Effect) Inhibits(s Source, t *finding.Candidate) bool {
 	for _, r := range table[e] {
 		if r.source(s) && r.target(t) && r.overlap(s, t) {
-			return mayHide(s.Candidate, t)
+			return MayHide(s.Candidate, t)
 		}
 	}
 	return false
@@ -161,38 +159,6 @@ var table = [...][]rule{
 			source:  func(s Source) bool { return s.Key.Topic == finding.NoReports },
 			target:  isUnprovenLoss,
 			overlap: func(Source, *target) bool { return true },
-		},
-	},
-
-	Resolve: {
-		// A fault that spreads to the whole cluster is seen at some nodes first.
-		{
-			source: func(s Source) bool {
-				return s.Location.Scope == locate.ScopeCluster && !s.IsPartial && s.Kind != causes.Unexplained
-			},
-			target:  isLocalPathFault,
-			overlap: includes,
-		},
-		// An experiment may show that the fault of a pair is that of one of its nodes.
-		{
-			source:  func(s Source) bool { return s.Location.Scope == locate.ScopeNode && s.Proof == causes.Shown },
-			target:  func(t *target) bool { return t.Location.Scope == locate.ScopePair && isUnproven(t) },
-			overlap: func(s Source, t *target) bool { return includes(s, t) && finding.Subset(s.Nodes, t.Nodes) },
-		},
-		// A service fails from other nodes than before, or in another way.
-		{
-			source: func(s Source) bool { return len(s.Results) > 0 },
-			target: func(t *target) bool { return len(t.Results) > 0 },
-			overlap: func(s Source, t *target) bool {
-				isSamePlace := isEitherWide(s, t) || finding.Intersect(s.Nodes, t.Nodes)
-				return isSamePlace && finding.Intersect(s.Variant.Names, t.Variant.Names)
-			},
-		},
-		// The nodes on the far side of a split look down at first.
-		{
-			source:  func(s Source) bool { return s.Kind == causes.Partition },
-			target:  func(t *target) bool { return isLocalPathFault(t) && GroupKind(t.Kind) == causes.NodeUnreachable },
-			overlap: func(s Source, t *target) bool { return includes(s, t) && finding.Subset(t.Nodes, s.Nodes) },
 		},
 	},
 }
@@ -308,11 +274,6 @@ func isRemnant(s Source, t *target) bool {
 	isSmaller := (t.Class == s.Class || t.Kind == s.Kind) && 2*t.Weight < s.Peak
 	isWithin := fitsInto(s, t) || len(t.Nodes) > 0 && finding.Subset(t.Nodes, s.Nodes)
 	return isSmaller || isMilder(s, t) && isWithin || t.Narrows(s.Candidate)
-}
-
-// includes reports whether the source is at least as severe, and on the target's network or the one below it.
-func includes(s Source, t *target) bool {
-	return s.Class <= t.Class && (s.Location.Network == t.Location.Network || s.Location.Network == "host")
 }
 
 // coversNodes reports whether the target is about nodes of the source, or is a pair with the source's node. A broken

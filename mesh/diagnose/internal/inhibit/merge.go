@@ -160,7 +160,7 @@ func (e Explained) dropAcrossFamilies(byFamily [][]*finding.Candidate) {
 func (e Explained) explainByIPv6Off(c *finding.Candidate, sources []*finding.Candidate) *finding.Candidate {
 	for _, s := range sources {
 		hasSameFact := len(s.Evidence) > 0 && len(c.Evidence) > 0 && s.Evidence[0] == c.Evidence[0]
-		if hasSameFact && slices.Equal(s.Nodes, c.Nodes) && mayHide(s, c) {
+		if hasSameFact && slices.Equal(s.Nodes, c.Nodes) && MayHide(s, c) {
 			e[c.Key] = s.Key
 			s.Extent.AddPaths(extentFrom(s, c))
 			return s
@@ -218,15 +218,7 @@ type symptom struct {
 }
 
 func symptomOf(c *finding.Candidate) symptom {
-	return symptom{GroupKind(c.Kind), c.Class, c.Location.Network}
-}
-
-// GroupKind counts node_down as node_unreachable, because reports time out one node at a time.
-func GroupKind(k causes.Kind) causes.Kind {
-	if k == causes.NodeDown {
-		return causes.NodeUnreachable
-	}
-	return k
+	return symptom{finding.GroupKind(c.Kind), c.Class, c.Location.Network}
 }
 
 // group merges the candidates of many nodes with the same fault, as after a bad rollout, into the first of them.
@@ -282,8 +274,55 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 			first.Paths = append(first.Paths, c.Paths...)
 		}
 	}
-	slices.Sort(nodes)
+	nodes = finding.SortedSet(nodes)
 	finding.SortSelectors(first.Paths)
 	first.Key, first.Nodes, first.Location.Nodes, first.Location.Culprit = key, nodes, nodes, ""
 	first.Message = func() message.Text { return textOfGroup(sample, nodes) }
+}
+
+// MayGroup reports whether two candidates are the same fault of single nodes or of a group of them. An entry accepts
+// the faults of its own nodes, so accepted ones stay apart.
+func MayGroup(a, b *finding.Candidate) bool {
+	isOfNodes := func(c *finding.Candidate) bool {
+		isSingly := c.Location.Scope == locate.ScopeNode || c.Location.Scope == locate.ScopeAgent
+		return isSingly && c.Accepted == nil && c.Kind != causes.AddressConflict && len(c.Nodes) > 0 &&
+			!c.Key.Topic.IsAboutAgents() && c.Key.Topic != finding.Leftover && c.Key.Topic != finding.LinkSpeed
+	}
+	if a.Class == locate.Fine && !haveSameResults(a, b) {
+		return false
+	}
+	return isOfNodes(a) && isOfNodes(b) && symptomOf(a) == symptomOf(b) && a.Cause == b.Cause &&
+		a.IsOneFamily == b.IsOneFamily && (!a.IsOneFamily || a.Family == b.Family)
+}
+
+func haveSameResults(a, b *finding.Candidate) bool {
+	return slices.Equal(a.Variant.Names, b.Variant.Names) && slices.Equal(a.Extent.Probes, b.Extent.Probes) &&
+		slices.Equal(a.Extent.Endpoints, b.Extent.Endpoints)
+}
+
+// Group returns one candidate for some that may be grouped, and changes none of them.
+func (e Explained) Group(members []*finding.Candidate) *finding.Candidate {
+	if len(members) == 1 {
+		return members[0]
+	}
+	// The text is that of the first one, and must hold for all.
+	members = slices.Clone(members)
+	slices.SortStableFunc(members, func(a, b *finding.Candidate) int {
+		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Proof, b.Proof), slices.Compare(a.Nodes, b.Nodes))
+	})
+	first, s := *members[0], symptomOf(members[0])
+	key := finding.PathKey(locate.ScopeNode, s.class, "many", string(s.kind), s.network)
+	if first.Class == locate.Fine {
+		key = finding.NewKey(first.Key.Topic, "many", string(first.Kind), string(first.Cause)).With(first.Variant.Names...)
+	}
+	first.Paths, first.Results, first.AllResults = slices.Clone(first.Paths), nil, nil
+	for _, c := range members {
+		e[c.Key], first.Results = key, append(first.Results, c.Results...)
+		if first.IsMilderThan(c) {
+			first.Severity = c.Severity
+		}
+	}
+	members[0], first.Results = &first, locate.Spread(first.Results, finding.MaxResults)
+	mergeGroup(members, key)
+	return &first
 }

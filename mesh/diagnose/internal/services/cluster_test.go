@@ -145,7 +145,7 @@ func (c *cluster) advance() *rules.Round {
 }
 
 func (c *cluster) round() []*finding.Candidate {
-	defer c.faults.End(func(finding.Key) bool { return true })
+	defer c.faults.End(func(finding.Key) inhibit.Standing { return inhibit.Running })
 	return New(c.advance(), &c.history, &c.faults).Evaluate(func(...*finding.Candidate) {})
 }
 

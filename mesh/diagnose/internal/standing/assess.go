@@ -28,7 +28,7 @@ type Input struct {
 
 // Facts is what Kubernetes reports about a node.
 type Facts struct {
-	IsListed, IsGone, IsDeparting, IsNotReady bool
+	IsListed, IsGone, IsNotReady bool
 	// Machine and BootID are "" if they are unknown.
 	Machine, BootID string
 }
@@ -93,9 +93,6 @@ func (in *Input) ofNode(node string, facts Facts) (s Standing) {
 		s = Gone
 	case phase != mesh.PhaseServing:
 		s = Absent
-	}
-	if facts.IsDeparting {
-		s |= Departing
 	}
 	if facts.IsNotReady {
 		s |= NotReady

@@ -11,8 +11,6 @@ const (
 	Absent Standing = 1 << iota
 	// Gone nodes were deleted.
 	Gone
-	// Departing nodes are being deleted or scaled down, and may still run.
-	Departing
 	// NotReady is the condition that Kubernetes reports.
 	NotReady
 )
@@ -77,7 +75,7 @@ const (
 const (
 	away         = Absent | Gone | Terminating | Left
 	unexpected   = away | New | Separated
-	outOfService = Absent | Gone | Departing | NotReady
+	outOfService = Absent | Gone | NotReady
 	failsCheck   = Starved | NoLoopback
 )
 
@@ -93,7 +91,7 @@ var forbiddenBy = [...]Standing{
 	Peer:         unexpected | Silent | outOfService,
 	Timeouts:     failsCheck,
 	NewPods:      outOfService,
-	Outage:       Absent | Gone | Departing,
+	Outage:       Absent | Gone,
 	UnknownCause: Awaited,
 	Evidence:     Absent | Gone | Displaced,
 }

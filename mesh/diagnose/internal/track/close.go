@@ -5,67 +5,94 @@ import (
 
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
-	"netchecker/probe"
 )
 
-// expire makes the transitions that the absence of a candidate causes.
-func (t *Tracker) expire(a *alert, r *Round) {
+// Outcome is what the present observations show of a footprint.
+type Outcome uint8
+
+// The outcomes. Those from Recovering on show that the fault has ended.
+const (
+	// Unobserved footprints have too few results, or only such as a new agent gives in spite of the fault.
+	Unobserved Outcome = iota
+	// Failing is nearly all of it, and PartlyFailing most.
+	Failing
+	PartlyFailing
+	// Recovering footprints answer, but old losses keep most of them degraded.
+	Recovering
+	Repaired
+	// Removed ones are gone with their nodes, agents or services.
+	Removed
+)
+
+// claim is a candidate that is related to an incident, and does not stand for it yet.
+type claim struct {
+	*finding.Candidate
+	relation relation
+}
+
+// expire decides what becomes of an incident without a candidate: it merges, ends, expires or stays.
+func (t *Tracker) expire(in *incident, r *Round) {
+	a := in.alert
 	absent := t.now.Sub(a.seen)
 	a.observed.Observe(absent == 0, t.now, debounce.Slow)
 	a.observeRivals(rival{}, t.now)
-	if a.state == pending && absent > settled {
-		delete(t.alerts, a.Key)
-		t.interrupt(a)
-	}
-	if a.state != firing || absent == 0 {
+	if absent == 0 {
 		return
 	}
-	switch by := t.standIn(a, r); {
-	case by != nil && r.covers(by, a):
-		t.merge(a, by)
-	case t.hasRecovered(a, r):
-		if a.hasJustRestarted(a.seen) { // the repair may have come at any time since
+	by, isCovered := t.standIn(in, r)
+	switch {
+	case isCovered:
+		t.merge(in, by)
+	case min(absent, t.now.Sub(a.entered)) >= closing && t.hasEnded(in, r):
+		if a.isStopped(a.seen) { // the repair may have come at any time since
 			t.noteRepair(a, t.now.Add(-closing))
 		}
 		t.resolve(a)
 		if a.longestPause > 0 { // its next occurrence may be as short
 			t.interrupt(a)
 		}
-	case by != nil && absent >= recovery && !a.hasJustRestarted(t.now):
-		t.merge(a, by)
+	case by != nil && absent >= recovery && !a.isStopped(t.now):
+		t.merge(in, by)
 	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
 		a.text.Detail = message.Join(a.text.Detail, "It was closed because no probe has shown it or its repair since.")
-		a.incident.hasExpired = true
+		in.hasExpired = true
 		t.resolve(a)
 	}
 }
 
-func (t *Tracker) resolve(a *alert) {
-	a.state, a.entered = resolved, t.now
-	delete(t.alerts, a.Key)
-}
+func (t *Tracker) resolve(a *alert) { a.state, a.entered = resolved, t.now }
 
-// standIn returns an open finding that is observed, as severe as an absent one and about the same fault; nil if there
-// is none.
-func (t *Tracker) standIn(a *alert, r *Round) (found *alert) {
-	for _, in := range t.incidents {
-		by := in.alert
-		if by.state != firing || !by.seen.Equal(t.now) || by.IsMilderThan(&a.Candidate) || !r.continues(by, a) {
+// standIn returns another incident that is observed, is as severe and has become about the same fault; nil if there is
+// none. isCovered is set if it accounts for the whole footprint.
+func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bool) {
+	a := in.alert
+	for _, by := range t.incidents {
+		c := &by.alert.Candidate
+		if !by.isFiring() || !by.alert.seen.Equal(t.now) || c.IsMilderThan(&a.Candidate) {
 			continue
 		}
-		if found == nil || !r.covers(found, a) && r.covers(by, a) {
-			found = by
+		explains := func(key finding.Key) bool { return r.Explained[key] != key && t.byKey[r.Explained[key]] == by }
+		isExplained := explains(a.Key) || slices.ContainsFunc(in.nodes, func(n inhibit.Source) bool { return explains(n.Key) })
+		beganTogether := by.alert.began.Sub(in.opened) < spreading
+		covered := isExplained || covers(c, &a.Candidate, by.footprint(), in.footprint())
+		if t.relate(in, c, by.footprint()).relation < stage && !(covered && beganTogether) {
+			continue
+		}
+		if found == nil || covered && !isCovered {
+			found, isCovered = by, covered
 		}
 	}
-	return found
+	return found, isCovered
 }
 
-// merge makes one incident of two. The older one stays, unless its alert would have to be sent again as more severe.
-func (t *Tracker) merge(a, into *alert) {
-	closed, kept := a.incident, into.incident
-	if closed.opened.Before(kept.opened) && a.Severity == into.Severity {
+// merge makes one incident of two. The older one stays, unless it would need a new alert.
+func (t *Tracker) merge(closed, kept *incident) {
+	a, into := closed.alert, kept.alert
+	if closed.opened.Before(kept.opened) && a.Severity == into.Severity && !closed.hasSpreadTo(&into.Candidate) {
+		closed.members, kept.members = kept.members, nil
 		closed, kept = kept, closed
 		kept.attach(into)
 		closed.attach(a)
@@ -74,63 +101,51 @@ func (t *Tracker) merge(a, into *alert) {
 	t.resolve(a)
 }
 
-// hasRecovered reports whether a finding has been absent for long enough, and what failed works or was removed. It also
-// notes a pause of the fault.
-func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
+// hasEnded reports whether the footprint of an incident works or was removed. It also notes a pause of the fault.
+func (t *Tracker) hasEnded(in *incident, r *Round) bool {
+	a, outcome := in.alert, r.observe(in.alert)
 	absent := min(t.now.Sub(a.seen), t.now.Sub(a.entered))
-	if absent < closing {
+	switch {
+	case outcome == Removed:
+		return true
+	case outcome < Recovering:
+		return false
+	case absent < maxRestart && (a.isStopped(t.now) && a.passesFirstProbes() || t.isClaimed(in, outcome)):
 		return false
 	}
-	states := r.sample(a)
-	if states == [probe.States]int{} {
-		return true
-	}
-	answering := states[probe.OK] + states[probe.Degraded]
-	// While some paths still fail, the fault varies and has not paused.
-	if a.paused.IsZero() && a.Class == locate.Unreachable && !a.hasJustRestarted(t.now) &&
-		answering > 5*states[probe.Failing]+states[probe.Unknown] {
+	if a.paused.IsZero() && a.Class == locate.Unreachable && !a.isStopped(t.now) {
 		a.paused = t.now // paths that relapse take long to count as healthy
 	}
-	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]
-	switch {
-	case states[probe.Unknown] > 2*(ok+bad), states[probe.Failing] > answering:
-		return false
-	case a.passesFirstProbes() && a.hasJustRestarted(t.now) && absent < maxRestart:
-		return false
-	case absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
-		return false
-	}
-	return bad <= ok || absent >= recovery
+	return outcome == Repaired || absent >= recovery
 }
 
-// hasUnnamedLosses reports whether paths at the place of a finding have lost probes well after it was last observed,
-// and no other finding that is as wide and as severe is about them yet.
-func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
-	for _, c := range r.Candidates {
-		if c.Supported.Sub(a.seen) <= lastPaths || !overlap(&a.Candidate, c) {
-			continue
-		}
-		if t.Firing(c.Key) == nil {
-			hasLosses = true
-		} else if width(c) >= width(&a.Candidate) && !c.IsMilderThan(&a.Candidate) {
+// passesFirstProbes reports whether new agents may report mostly good results although the fault lasts.
+func (a *alert) passesFirstProbes() bool {
+	return a.IsPartial || a.Class == locate.Lossy || a.Key.Topic == finding.Agent && !a.IsSilence()
+}
+
+// isClaimed reports whether a candidate may yet continue an incident. One with another symptom counts only while most
+// of the footprint is degraded, and if it has lost probes well after the incident was last observed.
+func (t *Tracker) isClaimed(in *incident, outcome Outcome) bool {
+	a := in.alert
+	return slices.ContainsFunc(in.claims, func(c claim) bool {
+		isAlike := c.Class == a.Class || shareFilter(&a.Candidate, c.Candidate)
+		isPending := t.pending[c.Key] != nil && !t.isLeftOver(c.Candidate)
+		switch {
+		case t.isTaken(c.Candidate):
 			return false
+		case outcome == Recovering && c.Supported.Sub(a.seen) > lastPaths:
+			return true
+		case c.relation == beside, c.relation == successor:
+			return false
+		case isPending:
+			return isAlike || outcome == Recovering
 		}
-	}
-	return hasLosses
+		return isAlike && c.Class != locate.Lossy && t.now.Sub(c.Supported) <= verdictTime
+	})
 }
 
-// hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
-// only while most paths are bad, or if the same filter causes it.
-func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
-	if isMostlyBad && t.hasUnnamedLosses(a, r) {
-		return true
-	}
-	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
-		next, isAlike := t.alerts[c.Key], c.Class == a.Class || shareFilter(&a.Candidate, c)
-		if next != nil && !t.isLeftOver(c) {
-			return next.state == pending && (isMostlyBad || isAlike) && r.continues(next, a)
-		}
-		stillFails := isAlike && c.Class != locate.Lossy && t.now.Sub(c.Supported) <= verdictTime
-		return stillFails && t.Firing(c.Key) == nil && isSameFault(&a.Candidate, c)
-	})
+// isTaken reports whether a candidate stands for an incident in this round.
+func (t *Tracker) isTaken(c *finding.Candidate) bool {
+	return slices.ContainsFunc(t.incidents, func(in *incident) bool { return slices.Contains(in.members, c) })
 }

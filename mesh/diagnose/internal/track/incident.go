@@ -4,9 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 )
 
 // identity is what receivers know a finding by.
@@ -23,6 +26,15 @@ type incident struct {
 	// alert has the latest diagnosis.
 	alert  *alert
 	isOpen bool
+	// grown is when it opened or last reached a further node.
+	grown time.Time
+	// members are the candidates that stand for it in this round, and claims the others that are related to it.
+	members []*finding.Candidate
+	claims  []claim
+	// hasJoined is set in the round in which a further node has become a member.
+	hasJoined bool
+	// nodes are its last members, if there were several.
+	nodes []inhibit.Source
 	// isAdopted is set if the last checkpoint of another server has its identity.
 	isAdopted bool
 	// mergedInto is the ID of the incident that has taken its place, or "".
@@ -36,21 +48,41 @@ type incident struct {
 
 func (in *incident) attach(a *alert) { in.alert, a.incident = a, in }
 
+func (in *incident) isFiring() bool { return in.alert.state == firing }
+
+func (in *incident) footprint() *account.Footprint {
+	if in.alert.footprint == nil {
+		in.alert.footprint = footprintOf(&in.alert.Candidate)
+	}
+	return in.alert.footprint
+}
+
 // open gives an alert that has just fired its incident: that of a fault that has returned, or a new one.
 func (t *Tracker) open(a *alert) {
-	in, gap := t.earlierOccurrence(a)
+	l := t.earlierOccurrence(a)
+	in := l.incident
 	if in == nil {
 		in = &incident{alert: &alert{}, series: series{first: t.now}}
 		t.incidents = append(t.incidents, in)
 	}
-	if isRecurring := in.addOccurrence(a, gap, t.now); !isRecurring {
-		in.identity = identity{
-			id: a.Key.ID(a.since), key: a.Key.String(), since: a.since, opened: t.now, labels: a.Labels(),
-		}
+	gap := a.began.Sub(in.alert.entered)
+	if l.relation == spread {
+		in.move(gap, t.now)
+	} else if isRecurring := in.addOccurrence(a, gap, t.now); !isRecurring {
+		in.identity = identity{since: a.since, opened: t.now}
 	}
 	in.hold = max(in.hold, 2*a.longestPause)
 	in.attach(a)
-	in.isOpen, in.isAdopted, in.hasExpired = true, false, false
+	in.isOpen, in.isAdopted, in.hasExpired, in.grown = true, false, false, t.now
+	t.identify(in)
+}
+
+// identify names an incident by its diagnosis. That may change until the end of the round in which it opens.
+func (t *Tracker) identify(in *incident) {
+	if a := in.alert; in.opened.Equal(t.now) && !in.isAdopted {
+		key := a.PublishedKey()
+		in.id, in.key, in.labels = key.ID(in.since), key.String(), a.Labels()
+	}
 	t.makeUnique(in)
 	t.adoptForeign(in)
 }
@@ -60,7 +92,7 @@ func (t *Tracker) makeUnique(in *incident) {
 	isTaken := func(o *incident) bool {
 		return o != in && (o.key == in.key || o.id == in.id) && o.isOpen && t.lasts(o)
 	}
-	key, nodes := in.alert.Key, in.alert.Nodes
+	key, nodes := in.alert.PublishedKey(), in.alert.Nodes
 	for slices.ContainsFunc(t.incidents, isTaken) {
 		key = key.With("measured").With(nodes[:min(len(nodes), 1)]...)
 		in.id, in.key = key.ID(in.since), key.String()
@@ -76,6 +108,7 @@ func (t *Tracker) publish() (list []Alert) {
 		if !in.isOpen {
 			continue
 		}
+		in.rememberNodes()
 		in.followCause()
 		if in.isOpen = t.lasts(in); in.isOpen {
 			in.followLabels(t.now)
@@ -85,17 +118,29 @@ func (t *Tracker) publish() (list []Alert) {
 	return list
 }
 
-// followLabels changes the labels, which notifies again, only if the severity has changed or the fault of one place has
-// later spread to many: a silence for that place must not hide it. An accepted finding has no alert to keep.
+// followLabels changes the labels, which notifies again, only if the severity has changed or the fault has reached
+// nodes that they do not name: a silence for its first node must not hide these. From then on they name no node. An
+// accepted finding has no alert to keep.
 func (in *incident) followLabels(now time.Time) {
-	present := in.alert.Labels()
+	a, present := in.alert, in.alert.Labels()
 	rise := present.Severity.Rank() - in.labels.Severity.Rank()
 	hasFallen := in.milder.Observe(rise < 0, now, debounce.Fast) >= labelHold
-	hasSpread := in.labels.Node != "" && present.Node == "" && in.alert.adopted.Sub(in.opened) >= spreading
-	if rise > 0 || hasFallen || rise == 0 && hasSpread || in.alert.Accepted != nil {
+	hasSpread := in.hasSpreadTo(&a.Candidate)
+	if a.Accepted == nil && (hasSpread || in.labels.Node == "") {
+		present.Node, present.Peer = "", ""
+	}
+	if rise > 0 || hasFallen || rise == 0 && hasSpread || a.Accepted != nil {
 		in.labels = present
 		in.milder.Reset()
 	}
+}
+
+// hasSpreadTo reports whether the labels name a node, and a diagnosis is about others too.
+func (in *incident) hasSpreadTo(c *finding.Candidate) bool {
+	isNamed := c.Labels().Node != "" && finding.Subset(c.Location.Nodes, []string{in.labels.Node, in.labels.Peer})
+	// A pair may turn out to be the fault of one of its nodes, and the reverse.
+	isRelocated := c.Location.Scope == locate.ScopePair && slices.Contains(c.Location.Nodes, in.labels.Node)
+	return in.labels.Node != "" && !isNamed && !isRelocated
 }
 
 func (in *incident) publish(now time.Time) Alert {

@@ -3,6 +3,7 @@ package track
 import (
 	"time"
 
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
@@ -14,11 +15,9 @@ func (t *Tracker) interrupt(a *alert) {
 	if a.Key.Topic.IsAboutAgents() {
 		return
 	}
-	for _, open := range t.alerts {
-		hasItsPaths := open.Class != locate.Fine && a.Class != locate.Fine && overlap(&open.Candidate, &a.Candidate)
-		if open.state == firing && hasItsPaths && open.Class != locate.ICMPOnly {
-			return
-		}
+	hasPaths := func(in *incident) bool { return in.isFiring() && in.alert.Class < locate.ICMPOnly }
+	if l := t.closest(&a.Candidate, hasPaths); a.Class != locate.Fine && l.overlap > account.Touching {
+		return
 	}
 	t.interrupted[a.Key] = a
 }
@@ -38,7 +37,8 @@ func (t *Tracker) newAlert(c *finding.Candidate) *alert {
 	a := &alert{Candidate: *c, began: t.now, stable: t.now}
 	last := t.interrupted[c.Key]
 	delete(t.interrupted, c.Key)
-	if last == nil || last.Kind != c.Kind || c.IsPartial || !sharePlace(&last.Location, &c.Location) {
+	if last == nil || last.Kind != c.Kind || c.IsPartial ||
+		footprintOf(&last.Candidate).Overlap(footprintOf(c)) <= account.Touching {
 		return a
 	}
 	if len(c.Extent.Endpoints) > 0 && !finding.Intersect(last.Extent.Endpoints, c.Extent.Endpoints) {

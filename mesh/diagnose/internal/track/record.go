@@ -20,6 +20,8 @@ type Record struct {
 	Labels finding.Labels `json:"labels"`
 	Since  time.Time      `json:"since"`
 	Opened time.Time      `json:"opened"`
+	// Grown is when it last reached a further node; zero in the records of releases up to 2.4.0.
+	Grown time.Time `json:"grown,omitzero"`
 	// Observed changes with each round that confirms the finding.
 	Observed time.Time      `json:"observed"`
 	Series   recordedSeries `json:"series,omitzero"`
@@ -78,6 +80,7 @@ func recordOf(in *incident) Record {
 	a := in.alert
 	r := Record{
 		ID: in.id, Key: in.key, Labels: in.labels, Since: in.since, Opened: in.opened, Observed: a.confirmed,
+		Grown:  in.grown,
 		Series: recordedSeries{Count: in.count, First: in.first, Latest: in.latest, Hold: in.hold},
 
 		Subject: a.Key.Parts(), Kind: a.Kind, Cause: a.Cause, Severity: a.Severity, Class: finding.ClassNames[a.Class],
@@ -92,23 +95,6 @@ func recordOf(in *incident) Record {
 		r.Results = append(r.Results, recordedResult{id.Agent.Node, id.Agent.Network == mesh.Host, id.Name, id.IsCheck})
 	}
 	return r
-}
-
-// Record returns that of a finding which the tracker does not follow.
-func (a *Alert) Record(observed time.Time) Record {
-	return recordOf(&incident{
-		identity: identity{id: a.ID, key: a.Key.String(), since: a.Since, opened: a.Since, labels: a.Labels()},
-		alert:    &alert{Candidate: a.Candidate, confirmed: observed, revision: revision{text: a.Text}},
-	})
-}
-
-// Alert is the inverse of Alert.Record. It returns nil if this release cannot read the record.
-func (r *Record) Alert() *Alert {
-	in := r.incident()
-	if in == nil {
-		return nil
-	}
-	return &Alert{Candidate: in.alert.Candidate, ID: r.ID, Text: in.alert.text, LastObserved: r.Observed}
 }
 
 // incident returns the open incident of a record; nil if this release cannot follow it.
@@ -126,6 +112,7 @@ func (r *Record) incident() *incident {
 	a.textProof = a.Proof
 	in := &incident{
 		identity: identity{id: r.ID, key: r.Key, since: r.Since, opened: r.Opened, labels: r.Labels}, isOpen: true,
+		grown: r.Grown,
 		series: series{
 			firstCause: r.Cause, earlierCause: r.Cause, count: max(r.Series.Count, 1),
 			first: r.Series.First, latest: r.Series.Latest, hold: min(r.Series.Hold, 2*longGap),

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 )
 
@@ -32,24 +34,25 @@ type series struct {
 	isOver bool
 }
 
-// earlierOccurrence returns the incident whose fault has returned with a new alert, and the time in between; nil if
-// there is none.
-func (t *Tracker) earlierOccurrence(a *alert) (_ *incident, gap time.Duration) {
-	for _, in := range t.incidents {
-		last := in.alert
-		if last.state != resolved || !last.hasSubjectOf(a) || in.isOver || in.mergedInto != "" {
-			continue
-		}
-		if in.isResumedBy(a) {
-			return in, a.began.Sub(last.entered)
-		}
-		in.isOver = last.Class == a.Class
+// earlierOccurrence returns the incident whose fault has returned with a new alert, perhaps at another node. One that
+// is still open comes first.
+func (t *Tracker) earlierOccurrence(a *alert) link {
+	isHeld := func(in *incident) bool { return in.isOpen && in.mayReturn() }
+	if l := t.closest(&a.Candidate, isHeld); l.relation == spread || l.relation >= successor && l.isResumedBy(a) {
+		return l
 	}
-	return nil, 0
+	l := t.closest(&a.Candidate, (*incident).mayReturn)
+	switch {
+	case l.relation == spread && a.began.Sub(l.alert.entered) <= shortGap, l.relation >= successor && l.isResumedBy(a):
+		return l
+	case l.incident != nil && slices.Equal(a.Nodes, l.alert.Nodes):
+		l.isOver = l.alert.Class == a.Class
+	}
+	return link{}
 }
 
-func (a *alert) hasSubjectOf(next *alert) bool {
-	return a.Key == next.Key || slices.Equal(a.Nodes, next.Nodes) && isSameFault(&a.Candidate, &next.Candidate)
+func (in *incident) mayReturn() bool {
+	return in.alert.state == resolved && !in.isOver && in.mergedInto == ""
 }
 
 // isResumedBy reports whether a new alert has the diagnosis of the last occurrence.
@@ -57,9 +60,11 @@ func (in *incident) isResumedBy(a *alert) bool {
 	last := in.alert
 	isSameKind := a.Kind == last.Kind || a.CutsOff() && last.CutsOff()
 	if a.longestPause > 0 { // occurrences that are too short to fire each show only a part of the fault
-		return isSameKind
+		return isSameKind && (a.Key == last.Key || finding.Subset(a.Nodes, last.Nodes))
 	}
-	return isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && slices.Equal(a.Nodes, last.Nodes)
+	hasSameNodes := slices.Equal(a.Nodes, last.Nodes) || inhibit.MayGroup(&last.Candidate, &a.Candidate) ||
+		in.isOpen && (len(a.Nodes) == 0 || len(last.Nodes) == 0)
+	return isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && hasSameNodes
 }
 
 // lasts reports whether the fault of an open incident is present, may yet return in time, or is held.
@@ -74,8 +79,8 @@ func (t *Tracker) lasts(in *incident) bool {
 	case in.hold == 0:
 		return false
 	}
-	for _, next := range t.alerts {
-		if next.state == pending && in.alert.hasSubjectOf(next) {
+	for _, next := range t.pending {
+		if t.relate(in, &next.Candidate, footprintOf(&next.Candidate)).relation >= spread {
 			return true
 		}
 	}
@@ -95,13 +100,24 @@ func (in *incident) addOccurrence(a *alert, gap time.Duration, now time.Time) (i
 	period := now.Sub(in.latest)
 	isSteady := in.count > 1 && (period-in.period).Abs() <= period/5
 	isRecurring = in.isOpen || in.count > 0 && gap <= shortGap || isSteady
-	in.hold = max(in.hold, gap+max(gapMargin, gap/10))
-	if !isRecurring {
+	if isRecurring {
+		in.hold = max(in.hold, gap+max(gapMargin, gap/10))
+	} else {
 		in.hold = 0
 	}
 	in.earlierCause, in.firstCause = in.alert.Cause, a.Cause
 	in.count, in.latest, in.period = in.count+1, now, period
 	return isRecurring
+}
+
+// move notes that the fault has left its nodes for another one. It may do so again, at first unobserved.
+func (in *incident) move(gap time.Duration, now time.Time) {
+	hold := gap + gapMargin
+	if in.isOpen {
+		hold = moving
+	}
+	in.series = series{count: 1, first: now, latest: now, hold: max(in.hold, hold)}
+	in.grown = now
 }
 
 // stateRecurrence adds to the text of a recurring finding how often it has occurred.

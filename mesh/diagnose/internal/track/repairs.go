@@ -3,6 +3,7 @@ package track
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
@@ -26,24 +27,49 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 	if a.state == pending && (a.Kind == causes.Unexplained || a.seen.Sub(a.stable) < closing) {
 		return
 	}
-	was := &finding.Candidate{
-		Key: a.Key, Kind: a.Kind, Cause: a.Cause, Class: a.Class, Nodes: a.Nodes, Location: a.Location,
-	}
-	t.repairs[a.Key] = repair{inhibit.Source{Candidate: was, Peak: a.peak}, at}
+	t.repairs[a.Key] = repair{sourceOf(&a.Candidate, a.peak), at}
 }
 
-// noteRepairs records the alerts that had a candidate in the last round, and have none in this one.
-func (t *Tracker) noteRepairs(absent []*alert) {
+// sourceOf keeps only what inhibition reads of a candidate.
+func sourceOf(c *finding.Candidate, peak int) inhibit.Source {
+	was := &finding.Candidate{Key: c.Key, Kind: c.Kind, Cause: c.Cause, Class: c.Class, Nodes: c.Nodes, Location: c.Location}
+	return inhibit.Source{Candidate: was, Peak: peak}
+}
+
+// noteRepairs records the incidents, and the nodes of one, that had a candidate in the last round and have none or a
+// milder one in this. The kinds of probe recover one after the other.
+func (t *Tracker) noteRepairs() {
 	maps.DeleteFunc(t.repairs, func(_ finding.Key, r repair) bool { return t.now.Sub(r.at) > repairRetention })
-	for _, a := range absent {
-		t.noteEnd(a)
+	for _, in := range t.incidents {
+		if in.isFiring() && (len(in.members) == 0 || in.members[0].Class > in.alert.Class) {
+			t.noteEnd(in.alert)
+		}
+		for _, node := range in.nodes {
+			isMember := slices.ContainsFunc(in.members, func(c *finding.Candidate) bool { return c.Key == node.Key })
+			if !isMember && in.alert.seen.Equal(t.lastRound) && !in.alert.isStopped(t.now) {
+				t.repairs[node.Key] = repair{node, t.lastRound}
+			}
+		}
 	}
+}
+
+// rememberNodes ends the round of an incident, whose candidates would keep the view in memory.
+func (in *incident) rememberNodes() {
+	if len(in.members) > 0 {
+		in.nodes = nil
+	}
+	for _, c := range in.members {
+		if len(in.members) > 1 {
+			in.nodes = append(in.nodes, sourceOf(c, c.Weight))
+		}
+	}
+	in.members, in.claims = nil, nil
 }
 
 // noteEnd records a repair if the symptom of an alert was last seen in the last round. A restart of agents that were
 // running is no repair.
 func (t *Tracker) noteEnd(a *alert) {
-	if a.seen.Equal(t.lastRound) && (a.IsSilence() || !a.hasJustRestarted(t.now)) {
+	if a.seen.Equal(t.lastRound) && (a.IsSilence() || !a.isStopped(t.now)) {
 		t.noteRepair(a, a.seen)
 	}
 }
@@ -61,8 +87,8 @@ func (t *Tracker) isLeftOver(c *finding.Candidate) bool {
 
 // isDelayed reports whether a candidate may be a part of another finding, or the remains of one.
 func (t *Tracker) isDelayed(c *finding.Candidate) bool {
-	for key, by := range t.alerts {
-		if by.state == firing && key != c.Key && inhibit.Delay.Inhibits(by.source(), c) {
+	for _, by := range t.firing() {
+		if by.Key != c.Key && inhibit.Delay.Inhibits(by.source(), c) {
 			return true
 		}
 	}

@@ -42,14 +42,11 @@ func (t *Tracker) Adopt(records []Record) {
 // adoptForeign gives some incidents the identities that another server has for them. Those that both have diagnosed
 // alike go first.
 func (t *Tracker) adoptForeign(incidents ...*incident) {
-	hasKey := func(a, b *alert) bool { return a.Key == b.Key && overlap(&a.Candidate, &b.Candidate) }
-	hasFault := func(a, b *alert) bool { return isSameFault(&a.Candidate, &b.Candidate) }
-	for _, isSame := range []func(a, b *alert) bool{hasKey, hasFault} {
+	for _, least := range []relation{same, stage} {
 		for _, own := range incidents {
-			if !own.isOpen || own.isAdopted {
-				continue
-			}
-			at := slices.IndexFunc(t.foreign, func(other *incident) bool { return isSame(other.alert, own.alert) })
+			at := slices.IndexFunc(t.foreign, func(other *incident) bool {
+				return own.isOpen && !own.isAdopted && t.relate(other, &own.alert.Candidate, own.footprint()).relation >= least
+			})
 			if at >= 0 {
 				t.adopt(own, t.foreign[at])
 				t.foreign = slices.Delete(t.foreign, at, at+1)
@@ -73,16 +70,14 @@ func (t *Tracker) Restore(records []Record, now time.Time) {
 	t.Adopt(records)
 	for _, in := range t.foreign {
 		a := in.alert
-		if t.Firing(a.Key) != nil {
-			a.Key = a.Key.At(in.id)
-		}
 		if !a.seen.Before(now) { // the other server's clock was ahead
 			a.seen = now.Add(-time.Millisecond)
 		}
 		a.confirmed, a.agreed = a.seen, a.seen
 		a.entered, a.restarted, a.Restored = now, now, now
-		t.alerts[a.Key], t.incidents = a, append(t.incidents, in)
+		t.incidents = append(t.incidents, in)
 		t.adopt(in, in)
 	}
 	t.foreign = nil
+	t.index()
 }

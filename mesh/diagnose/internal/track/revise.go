@@ -54,7 +54,7 @@ type rival struct {
 // adopt publishes a candidate.
 func (a *alert) adopt(c finding.Candidate) {
 	a.render(&c)
-	a.Candidate, a.adopted = c, a.seen
+	a.Candidate, a.adopted, a.footprint = c, a.seen, nil
 }
 
 func (a *alert) render(c *finding.Candidate) {
@@ -134,15 +134,17 @@ func (a *alert) observeRivals(present rival, now time.Time) {
 	}
 }
 
-// isFollowedBy reports whether a candidate is the next fault at the place of an open finding: it has another diagnosis,
-// and its paths began to fail after the finding's was last confirmed. Paths that lose only some probes do that by
-// chance, and so do those of new agents.
-func (a *alert) isFollowedBy(c *finding.Candidate) bool {
-	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine && !a.hasJustRestarted(a.agreed)
-	return isSteady && !a.isSilence() && !a.SameDiagnosis(c) && c.Since.After(a.agreed) && c.Supported.After(c.Since)
+// isExceededBy reports whether a candidate is more severe, or adds that agents are silent.
+func (a *alert) isExceededBy(c *finding.Candidate) bool {
+	return a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
 }
 
-func (a *alert) isSilence() bool { return a.Kind == causes.NodeDown || a.Kind == causes.AgentDown }
+// awaitsRestart reports whether another diagnosis must wait until the finding's clock runs again.
+func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
+	isBetter := c.Kind == a.Kind && c.Proof > a.Proof && slices.Equal(c.Nodes, a.Nodes)
+	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
+	return a.isStopped(now) && !a.isExceededBy(c) && !isBetter && !isOverdue
+}
 
 // followNote publishes another note once that has lasted. Kubernetes marks pods as not ready up to half a minute late.
 func followNote(published, note *finding.Note, differs *debounce.Debounce, now time.Time) {
@@ -171,7 +173,7 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	}
 	a.refreshFixes(c, now)
 	a.Confidence = max(a.Confidence, c.Confidence)
-	isMilder := c.IsMilderThan(&a.Candidate) && !a.hasJustRestarted(now)
+	isMilder := c.IsMilderThan(&a.Candidate) && !a.isStopped(now)
 	hasEased := a.milder.Observe(isMilder, now, debounce.Fast) >= severityHold
 	if hasEased || a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
 		a.Severity = c.Severity

@@ -12,17 +12,13 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
-	"netchecker/probe"
 )
 
-// openAfter returns the open findings after a round in which all sampled paths have one state.
-func openAfter(tracker *Tracker, second int64, sampled probe.State, list ...*finding.Candidate) []Alert {
-	sample := func(*finding.Candidate) (states [probe.States]int) {
-		states[sampled] = 8
-		return states
-	}
+// openAfter returns the open findings after a round in which all footprints have one outcome.
+func openAfter(tracker *Tracker, second int64, outcome Outcome, list ...*finding.Candidate) []Alert {
+	observe := func(*finding.Candidate) Outcome { return outcome }
 	tracker.Begin(time.Unix(1000+second, 0))
-	alerts := tracker.Update(Round{Candidates: list, Explained: inhibit.Explained{}, Sample: sample})
+	alerts := tracker.Update(Round{Candidates: list, Explained: inhibit.Explained{}, Observe: observe})
 	return slices.DeleteFunc(alerts, func(a Alert) bool { return !a.Closed.IsZero() })
 }
 
@@ -61,7 +57,7 @@ func TestAWiderLossExceedsTheLimitsOfAnOutage(t *testing.T) {
 	for _, wait := range []time.Duration{14 * time.Second, 45 * time.Second} {
 		tracker, within := &Tracker{}, time.Duration(0)
 		for second := range int64(400) {
-			open := openAfter(tracker, second, probe.OK, outageThenLoss(second, wait))
+			open := openAfter(tracker, second, Repaired, outageThenLoss(second, wait))
 			if second < 10 {
 				continue
 			}
@@ -88,7 +84,7 @@ func TestAnAbsorbedFilterOutlastsTheRepairOfTheOther(t *testing.T) {
 			list = list[1:]
 		}
 		kept, _ := inhibit.Paths([][]*finding.Candidate{list})
-		if open := openAfter(tracker, second, probe.OK, kept...); second >= 10 && len(open) == 0 {
+		if open := openAfter(tracker, second, Repaired, kept...); second >= 10 && len(open) == 0 {
 			without = append(without, second)
 		}
 	}
@@ -114,7 +110,7 @@ func TestALossyPairDoesNotNameTheLossesOfTheCluster(t *testing.T) {
 				pair.Location = finding.Location{Scope: locate.ScopePair, Nodes: pair.Nodes, Network: "host"}
 				list = append(list, pair)
 			}
-			open := openAfter(tracker, second, probe.Degraded, list...)
+			open := openAfter(tracker, second, Recovering, list...)
 			if second >= 9 && !slices.ContainsFunc(open, func(a Alert) bool { return a.Severity == causes.Critical }) {
 				t.Errorf("with a lossy pair %t: no critical finding in second %d", hasPair, second)
 				break
@@ -134,7 +130,7 @@ func TestAnAcceptedFilterClosesNoUnobservedOne(t *testing.T) {
 			outage.Kind, outage.Cause = causes.ForwardingBroken, causes.ForwardDropped
 			list = append(list, outage)
 		}
-		open := openAfter(tracker, second, probe.Unknown, list...)
+		open := openAfter(tracker, second, Unobserved, list...)
 		if second >= 40 && !slices.ContainsFunc(open, func(a Alert) bool { return a.Accepted == nil }) {
 			t.Fatalf("only accepted findings in second %d, although no probe has shown a repair", second)
 		}
@@ -150,12 +146,12 @@ func TestARepairedAcceptedFilterDelaysNoOther(t *testing.T) {
 				c = provenFilter(second, locate.Unreachable)
 				c.Kind, c.Cause, c.Accepted = causes.ForwardingBroken, causes.ForwardDropped, entry
 			}
-			for _, a := range tracker.alerts {
-				if restarts && a.state == firing { // as Update does while agents restart
+			for _, a := range tracker.firing() {
+				if restarts { // as Update does while agents restart
 					a.restarted = time.Unix(1000+second, 0)
 				}
 			}
-			open := openAfter(tracker, second, probe.OK, c)
+			open := openAfter(tracker, second, Repaired, c)
 			if second >= 30 && !slices.ContainsFunc(open, func(a Alert) bool { return a.Accepted == nil }) {
 				quiet++
 			}

@@ -23,6 +23,12 @@ const (
 
 	// spreading is how long after a finding has opened its fault may still show at further places.
 	spreading = 20 * time.Second
+	// growing is for how long after its last new node a fault may reach another one, as in a rollout.
+	growing = 5 * time.Minute
+	// moving is how long a fault that has gone from node to node may take to show at the next one.
+	moving = time.Minute
+	// booting is how long the network of a node or an agent that was down takes to come up.
+	booting = 12 * time.Second
 	// afterRestart is how long new agents or a new server need to show a fault as it is. A finding waits at most
 	// maxRestart for the restarts to end.
 	afterRestart, maxRestart = 15 * time.Second, 2 * time.Minute
@@ -48,7 +54,7 @@ var rivalWaits = []struct {
 	applies func(a *alert, c *finding.Candidate) bool
 }{
 	// The network of a node or an agent that was down comes up part by part.
-	{12 * time.Second, func(a *alert, c *finding.Candidate) bool {
+	{booting, func(a *alert, c *finding.Candidate) bool {
 		return a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof)
 	}},
 	// Evidence may stop arriving while the fault lasts. So may a firewall's ICMP errors, which the kernel rate-limits.
@@ -73,7 +79,8 @@ func rivalWait(a *alert, c *finding.Candidate) time.Duration {
 			break
 		}
 	}
-	if a.IsMilderThan(c) { // an escalation waits no longer than a new finding would
+	isWider := a.Kind == c.Kind && a.Cause == c.Cause && !finding.Subset(c.Nodes, a.Nodes)
+	if a.isExceededBy(c) || isWider { // an escalation waits no longer than a new finding would
 		return min(wait, max(c.For, settling))
 	}
 	return wait

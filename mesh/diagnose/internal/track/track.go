@@ -1,30 +1,33 @@
-// Package track turns the candidates of successive rounds into findings that open, change and close calmly.
+// Package track turns the candidates of successive rounds into incidents, which open, change and close calmly.
 //
-// Each diagnosis has an alert, which is a state machine:
+// An incident is one fault. It publishes one diagnosis at a time, and what fails under that diagnosis is its footprint.
+// Each round has four steps:
 //
-//	pending  → firing    the candidate has been observed for its debounce, and nothing inhibits it
-//	firing   → resolved  what failed has recovered or was removed, or another alert stands for the same fault
+//  1. assign.go relates each candidate to the incident whose footprint it overlaps. Those with the incident's
+//     diagnosis stand for it; several of them are one fault on several nodes.
+//  2. open.go debounces the others. One that has lasted joins an incident as a further node, continues it as its next
+//     stage, succeeds it as another fault, or opens a new one. recurrence.go reopens that of a fault that returns, and
+//     interrupted.go adds up occurrences that are each too short.
+//  3. revise.go lets the candidates of an incident change its text, slowly.
+//  4. close.go observes the footprint of an incident without a candidate. It ends once that is repaired or removed, and
+//     merges if another incident has become about the same fault. Otherwise it stays open.
 //
-// A candidate opens or changes a finding by the times of its observations, not by its own age: the paths that support
-// it must have failed after the last repair (repairs.go), and those that clear other places must have been probed
-// after it appeared.
-//
-// A finding is an incident (incident.go): the successive alerts of one fault. subject.go decides which these are, and
-// recurrence.go adds those of a fault that keeps returning. interrupted.go adds up occurrences that are each too short
-// to fire. record.go carries incidents to another server.
+// A candidate counts by the times of its observations, not by its own age: its paths must have failed after the last
+// repair (repairs.go). An incident's clock stops while its observers restart. timing.go has all waits, incident.go what
+// receivers see, and record.go the checkpoint.
 package track
 
 import (
-	"cmp"
+	"slices"
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/standing"
-	"netchecker/probe"
 )
 
 type state uint8
@@ -39,7 +42,9 @@ const (
 type alert struct {
 	// Candidate is the latest one while the alert is pending, and the published one once it fires.
 	finding.Candidate
-	state state
+	// footprint is that of the candidate; nil until it is needed.
+	footprint *account.Footprint
+	state     state
 	// stable is since when its weight has been about the same.
 	stable time.Time
 	// seen is the last round with a candidate, and entered when the alert began to fire or was resolved.
@@ -63,14 +68,22 @@ type alert struct {
 	revision
 }
 
-// Tracker holds the alerts. The zero value is empty. It is not safe for concurrent use.
+// dropView keeps an alert from holding the round's view in memory.
+func (a *alert) dropView() { a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil }
+
+// isStopped reports whether the clock of a finding stands still at a time, because the processes that observe it
+// restart or have just done so. What they report then may change it only for the worse.
+func (a *alert) isStopped(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
+
+// Tracker holds the incidents. The zero value is empty. It is not safe for concurrent use.
 type Tracker struct {
-	// alerts has the pending and firing ones, by the key of their last candidate.
-	alerts map[finding.Key]*alert
-	// interrupted has the alerts of faults that come and go, until their debounce is empty.
-	interrupted map[finding.Key]*alert
 	// incidents has the open and recently closed ones, in the order in which they first opened.
 	incidents []*incident
+	// byKey has the firing ones by the keys of their candidates in the last round.
+	byKey map[finding.Key]*incident
+	// pending has the alerts that have not fired, and interrupted those of faults that come and go, until their
+	// debounce is empty.
+	pending, interrupted map[finding.Key]*alert
 	// foreign are the incidents of another server that have no counterpart here yet.
 	foreign []*incident
 	// held is Round.Held of the last round.
@@ -88,26 +101,24 @@ type Round struct {
 	Candidates []*finding.Candidate
 	Explained  inhibit.Explained
 	Standings  *standing.Round
-	// Sample counts the states of some paths or results of a finding.
-	Sample func(*finding.Candidate) [probe.States]int
+	// Observe looks at what failed under a diagnosis.
+	Observe func(*finding.Candidate) Outcome
 	// ComesAndGoes reports whether the fault of an open finding is likely to return. It may be nil.
 	ComesAndGoes func(*finding.Candidate) bool
 	// Held are the IDs of the findings that a repair does not close yet.
 	Held []string
 
-	// absent are the alerts without a candidate, the oldest first.
-	absent  []*alert
-	samples map[*alert][probe.States]int
+	outcomes map[*alert]Outcome
 }
 
-func (r *Round) sample(a *alert) [probe.States]int {
-	states, isKnown := r.samples[a]
+func (r *Round) observe(a *alert) Outcome {
+	outcome, isKnown := r.outcomes[a]
 	if !isKnown {
 		a.Since = a.since
-		states = r.Sample(&a.Candidate)
-		r.samples[a] = states
+		outcome = r.Observe(&a.Candidate)
+		r.outcomes[a] = outcome
 	}
-	return states
+	return outcome
 }
 
 // isPauseOf reports whether a candidate is only what keeps failing between the occurrences of a finding's fault.
@@ -133,20 +144,35 @@ type Alert struct {
 func (t *Tracker) Begin(now time.Time) { t.lastRound, t.now = t.now, now }
 
 // Len returns the number of alerts that are pending or firing.
-func (t *Tracker) Len() int { return len(t.alerts) }
+func (t *Tracker) Len() int { return len(t.pending) + len(t.firing()) }
 
-// Firing returns the open finding with a key, or nil.
+func (t *Tracker) firing() (list []*alert) {
+	for _, in := range t.incidents {
+		if in.isFiring() {
+			list = append(list, in.alert)
+		}
+	}
+	return list
+}
+
+// Firing returns the open finding that stands for the candidate with a key, or nil.
 func (t *Tracker) Firing(key finding.Key) *finding.Candidate {
-	if a := t.alerts[key]; a != nil && a.state == firing {
-		return &a.Candidate
+	if in := t.byKey[key]; in != nil {
+		return &in.alert.Candidate
 	}
 	return nil
 }
 
+// IsStopped reports whether that finding exists, and the processes that observe it restart or have just done so.
+func (t *Tracker) IsStopped(key finding.Key) bool {
+	in := t.byKey[key]
+	return in != nil && in.alert.isStopped(t.now)
+}
+
 // HasNew reports whether an alert has just become pending, and may fire within seconds.
 func (t *Tracker) HasNew() bool {
-	for _, a := range t.alerts {
-		if a.state == pending && t.now.Sub(a.began) < imminent && a.For < imminent {
+	for _, a := range t.pending {
+		if t.now.Sub(a.began) < imminent && a.For < imminent {
 			return true
 		}
 	}
@@ -155,18 +181,13 @@ func (t *Tracker) HasNew() bool {
 
 // IsSteady reports whether all alerts fire, and the last round has observed them.
 func (t *Tracker) IsSteady() bool {
-	for _, a := range t.alerts {
-		if a.state != firing || !a.seen.Equal(t.now) {
-			return false
-		}
-	}
-	return true
+	return len(t.pending) == 0 && !slices.ContainsFunc(t.firing(), func(a *alert) bool { return !a.seen.Equal(t.now) })
 }
 
 // FiringOf returns the open findings of a kind.
 func (t *Tracker) FiringOf(kind causes.Kind) (list []*finding.Candidate) {
-	for _, a := range t.alerts {
-		if a.state == firing && a.Kind == kind {
+	for _, a := range t.firing() {
+		if a.Kind == kind {
 			list = append(list, &a.Candidate)
 		}
 	}
@@ -175,10 +196,8 @@ func (t *Tracker) FiringOf(kind causes.Kind) (list []*finding.Candidate) {
 
 // Results returns those that the open findings about services and checks rest on.
 func (t *Tracker) Results() (list []finding.ResultID) {
-	for _, a := range t.alerts {
-		if a.state == firing {
-			list = append(list, a.Results...)
-		}
+	for _, a := range t.firing() {
+		list = append(list, a.Results...)
 	}
 	return list
 }
@@ -186,30 +205,54 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 // Update ends a round. It returns the open findings and those that this round closed.
 func (t *Tracker) Update(r Round) []Alert {
 	t.init()
-	t.held = r.Held
-	r.absent, r.samples = t.match(r.Candidates), map[*alert][probe.States]int{}
+	t.held, r.outcomes = r.Held, map[*alert]Outcome{}
 	t.noteChanges(r.Candidates)
-	for _, a := range t.alerts {
-		if a.state == firing && r.Standings.AreRestarting(a.Location.Nodes) {
+	others := t.assign(&r)
+	for _, a := range t.firing() {
+		if r.Standings.AreRestarting(a.Location.Nodes) {
 			a.restarted = t.now
 		}
 	}
-	r.Candidates = t.withoutParts(&r)
-	t.noteRepairs(r.absent)
+	t.noteRepairs()
 	t.drainInterrupted()
-	for _, c := range r.Candidates {
-		t.observe(c, &r)
+	t.carryOver(others)
+	for _, c := range others {
+		t.consider(c, &r)
 	}
-	for _, a := range r.absent {
-		t.expire(a, &r)
+	for _, in := range t.incidents {
+		if len(in.members) > 0 {
+			t.follow(in, &r)
+		}
 	}
+	t.index()
+	for _, in := range t.incidents {
+		if in.isFiring() && len(in.members) == 0 {
+			t.expire(in, &r)
+		}
+	}
+	t.index()
 	return t.publish()
 }
 
 func (t *Tracker) init() {
-	if t.alerts == nil {
-		t.alerts, t.repairs = map[finding.Key]*alert{}, map[finding.Key]repair{}
+	if t.pending == nil {
+		t.pending, t.repairs = map[finding.Key]*alert{}, map[finding.Key]repair{}
 		t.interrupted = map[finding.Key]*alert{}
+	}
+}
+
+// index fills byKey. A present candidate comes before the last one of an incident that has none.
+func (t *Tracker) index() {
+	t.byKey = map[finding.Key]*incident{}
+	for _, in := range t.incidents {
+		if in.isFiring() && t.pending[in.alert.Key] == nil {
+			t.byKey[in.alert.Key] = in
+		}
+	}
+	for _, in := range t.incidents {
+		for _, c := range in.members {
+			t.byKey[c.Key] = in
+		}
 	}
 }
 
@@ -226,90 +269,29 @@ func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
 	}
 }
 
-// observe makes the transitions that a candidate causes.
-func (t *Tracker) observe(c *finding.Candidate, r *Round) {
-	a := t.alerts[c.Key]
-	if a == nil && t.isDelayed(c) {
-		return
-	}
-	if a == nil {
-		a = t.newAlert(c)
-		t.alerts[c.Key] = a
-	}
-	if a.state == firing && a.isFollowedBy(c) {
-		t.resolve(a)
-		return
-	}
-	a.seen = t.now
+// follow applies the candidates that stand for an incident, as one.
+func (t *Tracker) follow(in *incident, r *Round) {
+	a, c := in.alert, r.Explained.Group(in.members)
+	isNew := a.entered.Equal(t.now)
+	a.seen, a.Key = t.now, c.Key
 	a.observed.Observe(true, t.now, debounce.Slow)
-	if a.state == firing {
-		if !a.paused.IsZero() && c.Kind == a.Kind {
-			a.incident.addOccurrence(a, t.now.Sub(a.paused), t.now)
-			a.paused = time.Time{}
-		}
+	if !a.paused.IsZero() && c.Kind == a.Kind {
+		in.addOccurrence(a, t.now.Sub(a.paused), t.now)
+		a.paused = time.Time{}
+	}
+	switch {
+	case in.hasJoined:
+		a.adopt(*c)
+		a.rivals, a.confirmed, a.agreed, a.peak = nil, t.now, t.now, max(a.peak, c.Weight)
+	case !isNew:
 		t.revise(a, c)
-	} else {
-		t.consider(a, c, r)
 	}
-	a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil // they would keep the round's view in memory
-}
-
-// consider applies a candidate to a pending alert, which may then fire.
-func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
-	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < recovery {
-		a.restartWait(t.now) // a fault has no pattern while it spreads or ends
-		a.peak = 0
+	if !finding.Subset(c.Location.Nodes, in.footprint().Nodes) {
+		in.grown = t.now
 	}
-	a.Candidate, a.peak = *c, max(a.peak, c.Weight)
-	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
-		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
-	if !t.hasLasted(a) || awaitsFirstRow || t.isDelayed(c) {
-		return
+	if in.hasJoined && isNew {
+		t.identify(in)
 	}
-	switch earlier := r.predecessorOf(a); {
-	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a, r):
-		a.restartWait(t.now)
-	case earlier != nil && r.isPauseOf(earlier, c):
-		a.restartWait(t.now)
-	case earlier == nil:
-		t.fire(a)
-		t.open(a)
-	default:
-		t.fire(a)
-		a.restarted = earlier.restarted
-		earlier.incident.attach(a)
-		t.resolve(earlier)
-	}
-}
-
-// jumpsTo reports whether many more or fewer paths fail than before. Agents of a large mesh find the paths of a split
-// one after the other.
-func (a *alert) jumpsTo(c *finding.Candidate) bool {
-	if c.Kind == causes.Unexplained {
-		return c.Weight > a.peak+a.peak/50 || c.Weight < a.Weight-a.Weight/10
-	}
-	return c.Weight > 2*a.peak || 2*c.Weight < a.peak
-}
-
-// hasLasted reports whether a pending alert has been observed for long enough to fire. It waits a little for other
-// candidates to settle.
-func (t *Tracker) hasLasted(a *alert) bool {
-	cleared := cmp.Or(a.Cleared, t.now)
-	if cleared.Before(a.stable) { // the other places were last probed before this occurrence
-		return false
-	}
-	overdue := a.observed.Level - t.now.Sub(cleared) - a.For
-	if a.IsIncomplete {
-		return overdue >= finding.Deadline
-	}
-	return overdue >= settling || overdue >= 0 && t.now.Sub(t.changed) >= settled
-}
-
-func (t *Tracker) fire(a *alert) {
-	a.adopt(a.Candidate) // first, so that a panic over forged evidence opens no finding without a text
-	a.agreed, a.isAwaiting = t.now, a.IsIncomplete || a.IsTesting
-	a.state, a.entered, a.confirmed, a.peak, a.since = firing, t.now, t.now, a.Weight, a.Since
-	if a.since.IsZero() || a.since.After(a.stable) {
-		a.since = a.stable
-	}
+	a.footprint, in.hasJoined = nil, false
+	a.dropView()
 }

@@ -9,7 +9,6 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
-	"netchecker/probe"
 )
 
 func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
@@ -73,9 +72,9 @@ func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
 
 func TestATrackerIsNotSteadyWhileAFindingMayOpenOrClose(t *testing.T) {
 	tracker, opened := &Tracker{}, false
-	repaired := func(*finding.Candidate) [probe.States]int { return [probe.States]int{probe.OK: 1} }
+	repaired := func(*finding.Candidate) Outcome { return Repaired }
 	for second := range int64(30) {
-		r, hasFault := Round{Explained: inhibit.Explained{}, Sample: repaired}, second >= 5 && second < 15
+		r, hasFault := Round{Explained: inhibit.Explained{}, Observe: repaired}, second >= 5 && second < 15
 		if hasFault {
 			r.Candidates = []*finding.Candidate{{
 				Key:  finding.PathKey(locate.ScopeNode, locate.Unreachable, "node1"),
@@ -98,7 +97,7 @@ func TestATrackerIsNotSteadyWhileAFindingMayOpenOrClose(t *testing.T) {
 // Behind a firewall that has just started, the symptoms change so often that none may last for its debounce.
 func TestAFindingOutlastsItsSymptomWhileItsPathsKeepLosing(t *testing.T) {
 	const changed, end = 5, 40
-	degraded := func(*finding.Candidate) [probe.States]int { return [probe.States]int{probe.Degraded: 8} }
+	degraded := func(*finding.Candidate) Outcome { return Recovering }
 	for lastLoss, wantOpen := range map[int64]bool{changed: false, end: true} {
 		tracker, alerts := &Tracker{}, []Alert(nil)
 		for second := range int64(end) {
@@ -113,7 +112,7 @@ func TestAFindingOutlastsItsSymptomWhileItsPathsKeepLosing(t *testing.T) {
 			}
 			c.Key = finding.PathKey(locate.ScopeCluster, c.Class)
 			tracker.Begin(time.Unix(1000+second, 0))
-			alerts = tracker.Update(Round{Candidates: []*finding.Candidate{c}, Sample: degraded})
+			alerts = tracker.Update(Round{Candidates: []*finding.Candidate{c}, Observe: degraded})
 		}
 		if isOpen := len(alerts) > 0; isOpen != wantOpen {
 			t.Errorf("last loss in second %d: open %t, want %t", lastLoss, isOpen, wantOpen)

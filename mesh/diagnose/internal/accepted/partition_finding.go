@@ -11,56 +11,29 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
-	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 )
-
-// debounce is how long a partition must be observed for its finding to open, and not be for it to close.
-const debounce = 3 * time.Second
 
 // silenceDebounce is how long the first reports to a new server may take, or those of restarted agents.
 const silenceDebounce = 12 * time.Second
 
-// alert returns the finding that stands for the hidden paths, if it is open or has just closed.
-func (p *partition) alert(v *mesh.View) *track.Alert {
-	hasJustRestarted := p.now.Sub(p.restarted) < silenceDebounce+debounce
-	switch {
-	case p.isExpired || p.now.Sub(p.whole.last) > debounce && !p.isSideAbsent && !hasJustRestarted:
-		closed := p.open
-		if p.open, p.whole = nil, (period{}); closed != nil {
-			closed.Closed = p.now
-		}
-		return closed
-	case p.isObserved(p.whole) && p.now.Sub(p.whole.first) >= debounce:
-		next := p.newAlert(v)
-		if p.open != nil {
-			next.ID, next.Since = p.open.ID, p.open.Since
-		}
-		staysSilent := p.open != nil && p.open.Extent.IsSilent && p.isObserved(p.silence)
-		if next.Extent.IsSilent || !staysSilent {
-			p.open = next
-		}
-	}
-	return p.open
-}
-
 func (p *partition) isObserved(of period) bool { return of.last.Equal(p.now) }
 
-func (p *partition) newAlert(v *mesh.View) *track.Alert {
-	a := &track.Alert{IsSettled: true}
-	a.Key, a.Extent = p.key, outageExtent()
-	a.ID, a.Since = a.Key.ID(p.whole.first), p.whole.first
+// finding returns the candidate that stands for the hidden paths.
+func (p *partition) finding(v *mesh.View) *finding.Candidate {
+	const wait = 3 * time.Second
+	a, text := &finding.Candidate{Key: p.key, Extent: outageExtent(), Since: p.whole.first, For: wait}, message.Text{}
 	a.Kind, a.Severity, a.Confidence = causes.Partition, causes.Critical, 0.9
 	groups := [][]string{p.peerNames, p.nodeNames}
 	slices.SortStableFunc(groups, func(a, b []string) int { return len(b) - len(a) })
 	a.Location = finding.Location{Scope: locate.ScopeGroups, Groups: groups, Nodes: groups[1], Network: "pod"}
 
 	nodes, peers := causes.EnumerateNodes(p.nodeNames), causes.EnumerateNodes(p.peerNames)
-	a.Text.Title = fmt.Sprintf("A partition separates %s from %s", brief(p.nodeNames), brief(p.peerNames))
+	text.Title = fmt.Sprintf("A partition separates %s from %s", brief(p.nodeNames), brief(p.peerNames))
 	out, in := p.addCuts(a, v, locate.Out), p.addCuts(a, v, locate.In)
 	say := func(kinds, ends string) {
 		if kinds != "" {
-			a.Text.Detail = message.Join(a.Text.Detail, "All or nearly all "+kinds+" paths fail "+ends+".")
+			text.Detail = message.Join(text.Detail, "All or nearly all "+kinds+" paths fail "+ends+".")
 		}
 	}
 	if out == in {
@@ -74,8 +47,8 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 		a.Extent.IsSilent = true
 		a.Location.Groups = [][]string{p.peerNames, p.nodeNames}
 		a.Location.Nodes = p.nodeNames
-		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodeNames)
-		a.Text.Detail = message.Join(a.Text.Detail,
+		a.Location.Network, text.Title = "host", "No reports arrive from "+brief(p.nodeNames)
+		text.Detail = message.Join(text.Detail,
 			"No agent on "+nodes+" reports, so a fault there would not be seen.")
 	}
 	finding.SortSelectors(a.Paths)
@@ -87,11 +60,13 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	if !p.nodes.Has(a.Location.Nodes[0]) {
 		a.Extent.Paths = a.Extent.Paths.Reversed()
 	}
+	a.Nodes, a.Variant.Names = a.Location.Nodes, []string{text.Title, text.Detail}
+	a.Message = func() message.Text { return text }
 	return a
 }
 
-// addCuts adds the paths that fail in one way to an alert, and returns the names of their kinds.
-func (p *partition) addCuts(a *track.Alert, v *mesh.View, w locate.Way) string {
+// addCuts adds the paths that fail in one way to a candidate, and returns the names of their kinds.
+func (p *partition) addCuts(a *finding.Candidate, v *mesh.View, w locate.Way) string {
 	var names []string
 	for k := range mesh.PathKind(mesh.PathKinds) {
 		s, families := finding.Selector{Path: k.String()}, 0
