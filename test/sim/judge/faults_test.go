@@ -139,13 +139,14 @@ func (s *script) breakSomething() {
 		s.alternate(f, on, off)
 	case 2:
 		shape = fmt.Sprintf("wanders every %v", step)
-		f.isBrief = true
+		f.isBrief, s.hasSpread = true, true
 		s.every(step, func() {
 			f.moveTo(all[turn%len(all)])
 			turn++
 		})
 	case 3:
 		shape = fmt.Sprintf("spreads every %v", step)
+		s.hasSpread = true
 		s.every(step, func() {
 			turn++
 			f.moveTo(all[:min(turn, len(all)-turn%2)]...) // at the end, the last node flaps
@@ -166,6 +167,7 @@ func (s *script) alternate(f *fault, on, off time.Duration) {
 func (s *script) recurIrregularly(f *fault, nodes []int) string {
 	f.isIrregular = true
 	moves, turn := s.oneIn(2), 0
+	s.hasSpread = moves
 	var occur func()
 	occur = func() {
 		if moves {

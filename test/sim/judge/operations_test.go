@@ -165,6 +165,7 @@ func (s *script) bringBrokenNodes() {
 	way := pick(s, []string{"never Ready", "NetworkUnavailable", deadTunnel.name, deadDNS.name})
 	start := func(node int, boot func(int, sim.Startup)) { s.bootBroken(node, way, boot) }
 	count, gap := s.oneOrMany(), s.seconds(0, 90)
+	s.hasSpread = count > 1
 	if s.oneIn(2) {
 		nodes := s.take(count)
 		s.tell("%v return every %v: %s", nodes, gap, way)
@@ -177,6 +178,7 @@ func (s *script) bringBrokenNodes() {
 	if way == "never Ready" || way == "NetworkUnavailable" { // a health check replaces such nodes
 		life = pick(s, []time.Duration{2 * time.Minute, 5 * time.Minute, time.Hour})
 	}
+	s.hasSpread = s.hasSpread || life < time.Hour
 	s.tell("%d join for %v each: %s", count, life, way)
 	for range min(count, 4) {
 		s.every(life+gap, func() {

@@ -20,9 +20,10 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("first", 1, "the first seed")
-	seeds     = flag.Uint64("seeds", 0, "how many seeds to play; by default 40, and 2000 with the tag sweep")
-	isTraced  = flag.Bool("trace", false, "log each change of the verdict and of the findings")
+	firstSeed   = flag.Uint64("first", 1, "the first seed")
+	seeds       = flag.Uint64("seeds", 0, "how many seeds to play; by default 40, and 2000 with the tag sweep")
+	hasOneFault = flag.Bool("one-fault", false, "play only the seeds with one fault")
+	isTraced    = flag.Bool("trace", false, "log each change of the verdict and of the findings")
 )
 
 func TestMain(m *testing.M) {
@@ -39,8 +40,10 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 	default:
 		count = 40
 	}
+	var score pageScore
+	t.Cleanup(func() { score.report(t) })
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-		playSeed(t, seed)
+		playSeed(t, seed, &score)
 	}
 }
 
@@ -49,17 +52,21 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 // accepted fault of DNS.
 func TestJudge_RareCombinations(t *testing.T) {
 	for _, seed := range []uint64{618, 761, 1288, 1449, 1724, 1768} {
-		playSeed(t, seed)
+		playSeed(t, seed, &pageScore{})
 	}
 }
 
-func playSeed(t *testing.T, seed uint64) {
+func playSeed(t *testing.T, seed uint64, score *pageScore) {
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			s := newScript(t, seed)
 			s.compose()
+			if *hasOneFault && (s.breakages != 1 || s.judgedFrom > 0) {
+				return
+			}
 			s.play()
+			score.add(s)
 		})
 	})
 }
@@ -76,6 +83,9 @@ type script struct {
 	// inService are the nodes outside any announced absence, and free those that no operation has taken.
 	inService, free []int
 	faults          []*fault
+	// breakages counts the faults that are not accepted. hasSpread is set if one has reached further nodes.
+	breakages int
+	hasSpread bool
 	// known is the fault that the operator accepts with entries; nil for none.
 	known   *fault
 	entries []accept.Entry
@@ -158,11 +168,14 @@ func (s *script) compose() {
 	}
 	switch draw := s.random.IntN(20); {
 	case draw < 9:
+		s.breakages = 1
 		s.After(start+s.seconds(0, 40), s.breakSomething)
 	case draw < 11:
+		s.breakages = 2
 		s.After(start+s.seconds(0, 20), s.breakSomething)
 		s.After(start+s.seconds(20, 90), s.breakSomething)
 	case draw < 14:
+		s.breakages = 1
 		s.After(start, s.bringBrokenNodes)
 	}
 	for range s.random.IntN(4) {
@@ -215,7 +228,7 @@ func (s *script) trace(v verdict.Verdict) {
 	}
 	text := fmt.Sprintf("%s: %.150s", v.State, v.Summary)
 	for _, f := range s.findings {
-		text += fmt.Sprintf(" [%s %s: %s]", f.Label(), f.Kind, f.Title)
+		text += fmt.Sprintf(" [%.4s %s %s: %s]", f.ID, f.Label(), f.Kind, f.Title)
 	}
 	if text != s.traced {
 		s.traced = text
