@@ -113,7 +113,7 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 		}
 	}
 	set := s.wide(c, &all)
-	if set == 0 {
+	if set == 0 || c == Unreachable && p.sparesPair(set) {
 		return s, false
 	}
 	for k := range mesh.PathKind(mesh.PathKinds) {
@@ -135,6 +135,26 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 	x.within[c] = s.Cells.Local
 	p.count(c, x)
 	return s, true
+}
+
+// sparesPair reports whether two nodes of a small mesh reach each other, both ways, by all of some kinds of path. The
+// fault is then that of the other nodes, however many they are.
+func (p *PathStats) sparesPair(set Kinds) bool {
+	if p.View.IsSampled() {
+		return false
+	}
+	working := map[[2]int32]Kinds{}
+	for _, v := range p.poll(Unreachable).votes {
+		if !v.symptoms.Has(Unreachable) && !v.isLost {
+			working[[2]int32{v.a, v.b}] |= 1 << v.kind
+		}
+	}
+	for pair, kinds := range working {
+		if kinds&working[[2]int32{pair[1], pair[0]}]&set == set {
+			return true
+		}
+	}
+	return false
 }
 
 // localKinds are the kinds of the paths inside a node.

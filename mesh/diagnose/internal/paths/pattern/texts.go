@@ -62,7 +62,7 @@ var (
 			advice.HostFirewall)}
 
 	overlayBroken = Rule{Kind: causes.OverlayBroken, Title: "The pod network between {node} and {otherNodes} is broken",
-		Cluster: message.Text{Title: "The pod network between all nodes is broken"}, Possible: podNetworkFaults(),
+		Cluster: message.Text{Title: "The pod network between {allNodes} is broken"}, Possible: podNetworkFaults(),
 		Detail: "{observed}{throughTunnel}{onlyDefaultRoutes}"}
 	podsApart = Rule{Title: "The pod network {where} is broken", Possible: podNetworkFaults(),
 		Detail: "{observed}{throughTunnel}"}
@@ -75,11 +75,11 @@ var (
 		Cluster:  message.Text{Title: "Packets between pods and other nodes are lost everywhere"},
 		Possible: advice.Likely(advice.ForwardFilter, advice.WrongRoute, advice.PodPolicy, advice.NetworkFilter)}
 	podsDetached = Rule{Kind: causes.PodAttachmentBroken, Title: "Pods of {node} are cut off, even from their node",
-		Cluster:  message.Text{Title: "Pods are cut off on all nodes, even from their own"},
+		Cluster:  message.Text{Title: "Pods are cut off on {allNodes}, even from their own"},
 		Possible: advice.Likely(advice.PodLink, advice.WrongRoute, advice.ForwardFilter)}
 	podIngressBlocked = Rule{Kind: causes.PodIngressBlocked, At: walk.Forward | walk.Pod,
 		Title:   "{connections} into pods of {node} are blocked",
-		Cluster: message.Text{Title: "{connections} into pods are blocked on all nodes"},
+		Cluster: message.Text{Title: "{connections} into pods are blocked on {allNodes}"},
 		Possible: advice.Likely(advice.HostNetwork, advice.PodPolicy, advice.ForwardFilter, advice.NetworkFilter,
 			advice.ReversePaths)}
 	podsRefuse = Rule{Kind: causes.PodIngressBlocked, Cause: causes.PolicyOrFilter, At: walk.Forward | walk.Pod,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -73,13 +74,24 @@ func (w *writer) inCluster() string {
 	case p.Partial:
 		return "between many nodes"
 	case w.Verdict.Network != "pod":
-		return "between all nodes"
+		return "between " + w.allNodes()
 	case p.Cells.Touches(pp):
 		return "between pods"
 	case p.Cells.Touches(hp):
 		return "from nodes to pods"
 	}
 	return "from pods to nodes"
+}
+
+// allNodes says "most" in a large mesh in which some of the paths work. A small one would name the broken nodes.
+func (w *writer) allNodes() string {
+	p := w.Pattern
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		if p.Stats.View.IsSampled() && p.Cells.Touches(k) && p.Cells.Bad[k][locate.Out] < p.Cells.Known[k][locate.Out] {
+			return "most nodes"
+		}
+	}
+	return "all nodes"
 }
 
 func (w *writer) atNode() string {

@@ -195,6 +195,7 @@ var arguments = map[string]func(*writer) string{
 	"hopNode":    func(w *writer) string { return cmp.Or(w.context.HopNode, w.culprit()) },
 	"groups":     func(w *writer) string { return w.parts(w.Pattern.Groups) },
 	"otherNodes": (*writer).otherNodes,
+	"allNodes":   (*writer).allNodes,
 	"allOthers":  (*writer).allOthers,
 
 	// Places, such as "to and from node3" and " on node3". A title takes scope, which lists no groups.
