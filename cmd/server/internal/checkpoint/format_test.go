@@ -68,6 +68,25 @@ func TestFit_KeepsIdentitiesLongest(t *testing.T) {
 	}
 }
 
+// Names that do not compress are the worst case for a footprint, which lists its nodes.
+func TestFit_KeepsTheFootprintsOfALargeCluster(t *testing.T) {
+	nodes := make([]string, 5000)
+	for i := range nodes {
+		nodes[i] = "pool-" + noise(32)
+	}
+	s := &State{Incidents: make([]diagnose.Incident, 2)}
+	s.Incidents[0].Location.Nodes = nodes
+	s.Incidents[1].Location.Nodes = nodes[:2500]
+	s.Incidents[1].Location.Groups = [][]string{nodes[2500:], nodes[:2500]}
+	data, lost, err := s.fit()
+	if err == nil {
+		s, err = decode(data)
+	}
+	if err != nil || lost != "" || len(s.Incidents[0].Location.Nodes) != len(nodes) {
+		t.Errorf("lost %q, error %v", lost, err)
+	}
+}
+
 func TestFit_DropsStepsOnlyToKeepFindings(t *testing.T) {
 	for count, wantSteps := range map[int]int{10: 1, 1000: 0} {
 		s := &State{Incidents: make([]diagnose.Incident, count)}
