@@ -74,7 +74,7 @@ type Finding struct {
 }
 
 // Labels identify an alert, together with the finding's key. They stay those with which the finding opened, until its
-// severity rises or has been lower for a while, or its fault spreads from one place to many.
+// severity rises or has been lower for a while, or its fault reaches a node that they do not name.
 type Labels = finding.Labels
 
 // AlertLabels returns Alert or, for a finding that no Tracker made, the labels of its present state.

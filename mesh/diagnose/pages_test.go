@@ -196,7 +196,9 @@ func TestPages_AnUpgradePagesNobody(t *testing.T) {
 		p.pass(200)
 		p.want(0, len(stored))
 		for _, in := range stored {
-			isKept := func(f Finding) bool { return f.ID == in.ID && f.Since.Equal(in.Since) && f.LastObserved.IsZero() }
+			isKept := func(f Finding) bool {
+				return f.ID == in.ID && f.Since.Equal(in.Since) && f.LastObserved.IsZero()
+			}
 			if !slices.ContainsFunc(p.open, isKept) {
 				t.Errorf("%s: %q is lost or not observed", name, in.Title)
 			}

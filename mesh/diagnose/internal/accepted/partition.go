@@ -94,7 +94,8 @@ func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Ti
 func (p *partition) selectSides(standings *standing.Round, names []string) {
 	isAway := func(node string) bool { return !standings.OfNode(node).Allows(standing.Member) }
 	p.nodeNames = slices.DeleteFunc(slices.Clone(p.nodes.Names), isAway)
-	p.peerNames = slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) || isAway(node) })
+	isNoPeer := func(node string) bool { return !p.peers.Has(node) || isAway(node) }
+	p.peerNames = slices.DeleteFunc(slices.Clone(names), isNoPeer)
 }
 
 // includes reports whether the entry allows some paths to fail.

@@ -283,16 +283,17 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 // MayGroup reports whether two candidates are the same fault of single nodes or of a group of them. An entry accepts
 // the faults of its own nodes, so accepted ones stay apart.
 func MayGroup(a, b *finding.Candidate) bool {
-	isOfNodes := func(c *finding.Candidate) bool {
-		isSingly := c.Location.Scope == locate.ScopeNode || c.Location.Scope == locate.ScopeAgent
-		return isSingly && c.Accepted == nil && c.Kind != causes.AddressConflict && len(c.Nodes) > 0 &&
-			!c.Key.Topic.IsAboutAgents() && c.Key.Topic != finding.Leftover && c.Key.Topic != finding.LinkSpeed
-	}
 	if a.Class == locate.Fine && !haveSameResults(a, b) {
 		return false
 	}
 	return isOfNodes(a) && isOfNodes(b) && symptomOf(a) == symptomOf(b) && a.Cause == b.Cause &&
 		a.IsOneFamily == b.IsOneFamily && (!a.IsOneFamily || a.Family == b.Family)
+}
+
+func isOfNodes(c *finding.Candidate) bool {
+	isSingly := c.Location.Scope == locate.ScopeNode || c.Location.Scope == locate.ScopeAgent
+	return isSingly && c.Accepted == nil && c.Kind != causes.AddressConflict && len(c.Nodes) > 0 &&
+		!c.Key.Topic.IsAboutAgents() && c.Key.Topic != finding.Leftover && c.Key.Topic != finding.LinkSpeed
 }
 
 func haveSameResults(a, b *finding.Candidate) bool {
@@ -313,7 +314,8 @@ func (e Explained) Group(members []*finding.Candidate) *finding.Candidate {
 	first, s := *members[0], symptomOf(members[0])
 	key := finding.PathKey(locate.ScopeNode, s.class, "many", string(s.kind), s.network)
 	if first.Class == locate.Fine {
-		key = finding.NewKey(first.Key.Topic, "many", string(first.Kind), string(first.Cause)).With(first.Variant.Names...)
+		key = finding.NewKey(first.Key.Topic, "many", string(first.Kind), string(first.Cause))
+		key = key.With(first.Variant.Names...)
 	}
 	first.Paths, first.Results, first.AllResults = slices.Clone(first.Paths), nil, nil
 	for _, c := range members {

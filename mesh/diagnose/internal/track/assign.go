@@ -11,8 +11,8 @@ import (
 	"netchecker/mesh/diagnose/locate"
 )
 
-// assign gives each open incident the candidates with its diagnosis, and returns those that are neither one of these nor
-// a part of an incident. The candidates of one round are different faults, unless they are alike and so make a group.
+// assign gives each open incident the candidates with its diagnosis, and returns those that are neither one of these
+// nor a part of an incident. The candidates of one round are different faults, unless they are alike and so make a group.
 func (t *Tracker) assign(r *Round) (others []*finding.Candidate) {
 	for _, in := range t.incidents { // a round that has panicked leaves them behind
 		in.members, in.claims, in.hasJoined = nil, nil, false
@@ -72,8 +72,7 @@ func (r *Round) isPart(c *finding.Candidate, l link) bool {
 	whole := l.alert
 	hasOwnCause := c.Proof == causes.Shown && c.Cause != whole.Cause
 	if len(l.members) > 0 {
-		return l.relation == same && finding.Subset(c.Nodes, whole.Nodes) && c.Accepted == whole.Accepted &&
-			len(c.Nodes) == 1 && len(whole.Nodes) > 1 && (!hasOwnCause || l.members[0].IsTesting)
+		return l.relation == same && whole.hasMember(c) && (!hasOwnCause || l.members[0].IsTesting)
 	}
 	f := footprintOf(c)
 	isSmaller := l.footprint().Includes(f) && !f.Includes(l.footprint())
@@ -81,6 +80,11 @@ func (r *Round) isPart(c *finding.Candidate, l link) bool {
 		return false
 	}
 	return r.observe(whole) == Failing && (whole.Accepted == nil || !r.dividesGroupOf(whole))
+}
+
+// hasMember reports whether a candidate is about one of the several nodes of a finding.
+func (a *alert) hasMember(c *finding.Candidate) bool {
+	return len(c.Nodes) == 1 && len(a.Nodes) > 1 && finding.Subset(c.Nodes, a.Nodes) && c.Accepted == a.Accepted
 }
 
 // dividesGroupOf reports whether several nodes on one side of a split are located singly. They have then lost each

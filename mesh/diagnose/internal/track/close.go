@@ -75,7 +75,8 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 			continue
 		}
 		explains := func(key finding.Key) bool { return r.Explained[key] != key && t.byKey[r.Explained[key]] == by }
-		isExplained := explains(a.Key) || slices.ContainsFunc(in.nodes, func(n inhibit.Source) bool { return explains(n.Key) })
+		explainsNode := func(node inhibit.Source) bool { return explains(node.Key) }
+		isExplained := explains(a.Key) || slices.ContainsFunc(in.nodes, explainsNode)
 		beganTogether := by.alert.began.Sub(in.opened) < spreading
 		covered := isExplained || covers(c, &a.Candidate, by.footprint(), in.footprint())
 		if t.relate(in, c, by.footprint()).relation < stage && !(covered && beganTogether) {

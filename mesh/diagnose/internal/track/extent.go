@@ -7,9 +7,6 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 )
 
-// growthHold outlasts a chance run of lost probes.
-const growthHold = 5 * time.Second
-
 // followExtent publishes the extent of a candidate and the nodes that it has reached, which decide whether the finding
 // stays accepted.
 func (a *alert) followExtent(c *finding.Candidate, now time.Time) {

@@ -126,7 +126,8 @@ func (t *Tracker) awaitsIncident(a *alert, l link) bool {
 	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
 		proven := a.Candidate
 		proven.Cause = in.alert.Cause
-		return in.isFiring() && a.Cause != proven.Cause && t.relate(in, &proven, footprintOf(&proven)).relation == spread
+		return in.isFiring() && a.Cause != proven.Cause &&
+			t.relate(in, &proven, footprintOf(&proven)).relation == spread
 	})
 }
 

@@ -11,14 +11,6 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 )
 
-const (
-	// shortGap is the longest time after which a fault that returns once is recurring. After a longer one it takes a
-	// third occurrence at a steady period, and after longGap the fault is forgotten.
-	shortGap, longGap = 20 * time.Second, 5 * time.Minute
-	// gapMargin is how much longer than its longest gap a recurring finding waits for the next occurrence.
-	gapMargin = 2 * time.Second
-)
-
 // series is the occurrences of one fault. A recurring fault is one finding, which stays open between them.
 type series struct {
 	// firstCause is the one with which the latest occurrence opened, and earlierCause the one with which the occurrence

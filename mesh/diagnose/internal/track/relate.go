@@ -84,32 +84,44 @@ func (t *Tracker) closest(c *finding.Candidate, among func(*incident) bool) (bes
 
 // relate is the one place that decides whether two faults are the same. f is the candidate's footprint.
 func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprint) link {
-	a, own := in.alert, in.footprint()
+	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}
-	isKnown, isYoung := t.byKey[c.Key] == in || c.Key == a.Key, t.now.Sub(in.opened) < spreading
+	isKnown := t.byKey[c.Key] == in || c.Key == in.alert.Key
+	isGrowing := t.now.Sub(in.grown) < growing
 	switch {
 	case isKnown && !f.HasPaths: // its key names what fails, wherever that is
 		l.relation, l.overlap = same, 1
-	case l.overlap == 0 && t.now.Sub(in.grown) < growing && own.HasSortOf(f) && inhibit.MayGroup(&a.Candidate, c):
+	case l.overlap == 0 && isGrowing && own.HasSortOf(f) && inhibit.MayGroup(&in.alert.Candidate, c):
 		l.relation = spread
 	case l.overlap == 0:
 		return link{}
 	case l.overlap == account.Touching:
 		l.relation = beside
-	case !isYoung && isFurtherOutage(&a.Candidate, c, own, f):
-		if l.relation = beside; a.IsSilence() && c.CutsOff() { // nothing is left to say of an agent
-			l.relation = successor
-		}
-	case isKnown && in.hold == 0 && a.hasEndedBefore(c):
-		l.relation = successor
-	case isKnown, hasDiagnosis(&a.Candidate, c):
-		l.relation = same
-	case hasSymptom(&a.Candidate, c, own, f), isYoung && isEarlyLook(&a.Candidate, c, own, f):
-		l.relation = stage
 	default:
-		l.relation = beside
+		l.relation = t.relateOverlapping(in, c, f, isKnown)
 	}
 	return l
+}
+
+// relateOverlapping compares the diagnoses of two footprints that overlap. isKnown is set if the candidate's key has
+// stood for the incident.
+func (t *Tracker) relateOverlapping(in *incident, c *finding.Candidate, f *account.Footprint, isKnown bool) relation {
+	a, own := in.alert, in.footprint()
+	isYoung := t.now.Sub(in.opened) < spreading
+	switch {
+	case !isYoung && isFurtherOutage(&a.Candidate, c, own, f):
+		if a.IsSilence() && c.CutsOff() { // nothing is left to say of an agent
+			return successor
+		}
+		return beside
+	case isKnown && in.hold == 0 && a.hasEndedBefore(c):
+		return successor
+	case isKnown, hasDiagnosis(&a.Candidate, c):
+		return same
+	case hasSymptom(&a.Candidate, c, own, f), isYoung && isEarlyLook(&a.Candidate, c, own, f):
+		return stage
+	}
+	return beside
 }
 
 // hasDiagnosis reports whether a candidate differs at most in some of its nodes or, at the same ones, in its symptom.
@@ -121,17 +133,25 @@ func hasDiagnosis(was, is *finding.Candidate) bool {
 		was.Accepted == is.Accepted && was.Location.Network == is.Location.Network
 }
 
-// hasSymptom compares two diagnoses that overlap. At the same nodes, loss may become total or partial. A wider fault of
-// another kind is a new one.
+// hasSymptom reports whether two diagnoses that overlap are those of one fault.
 func hasSymptom(was, is *finding.Candidate, old, now *account.Footprint) bool {
+	switch {
+	case was.Cause != causes.CauseUnknown && was.Cause == is.Cause, len(now.Results) > 0:
+		return true
+	case old.HasPaths && now.HasPaths:
+		return hasSymptomOfPaths(was, is, old, now)
+	case was.Kind == causes.ServerUnreachable && is.Kind == was.Kind:
+		return true
+	}
+	return slices.Equal(old.Nodes, now.Nodes) && was.IsSilence() && is.IsSilence()
+}
+
+// hasSymptomOfPaths lets loss become total or partial at the same nodes. A wider fault of another kind is a new one.
+func hasSymptomOfPaths(was, is *finding.Candidate, old, now *account.Footprint) bool {
 	hasSameNodes := slices.Equal(old.Nodes, now.Nodes)
 	hasSameKind := finding.GroupKind(was.Kind) == finding.GroupKind(is.Kind)
 	isAlike := hasSameKind || losesSmallPackets(was) && losesSmallPackets(is)
 	switch {
-	case was.Cause != causes.CauseUnknown && was.Cause == is.Cause, len(now.Results) > 0:
-		return true
-	case !old.HasPaths || !now.HasPaths:
-		return hasSameNodes && was.IsSilence() && is.IsSilence() || hasSameKind && is.Kind == causes.ServerUnreachable
 	case hasSameNodes && (isAlike || shareFilter(was, is)):
 		return true
 	case was.Class != is.Class, was.Class == locate.Lossy && !isAlike:

@@ -18,9 +18,6 @@ type repair struct {
 	at time.Time
 }
 
-// repairRetention exceeds the three turns in which the agents of the largest mesh probe all their paths again.
-const repairRetention = 30 * time.Minute
-
 // noteRepair records that an alert was last at its full weight at a moment, unless it was too short or unclear to
 // count.
 func (t *Tracker) noteRepair(a *alert, at time.Time) {
@@ -32,7 +29,9 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 
 // sourceOf keeps only what inhibition reads of a candidate.
 func sourceOf(c *finding.Candidate, peak int) inhibit.Source {
-	was := &finding.Candidate{Key: c.Key, Kind: c.Kind, Cause: c.Cause, Class: c.Class, Nodes: c.Nodes, Location: c.Location}
+	was := &finding.Candidate{
+		Key: c.Key, Kind: c.Kind, Cause: c.Cause, Class: c.Class, Nodes: c.Nodes, Location: c.Location,
+	}
 	return inhibit.Source{Candidate: was, Peak: peak}
 }
 

@@ -45,7 +45,8 @@ func (t *Tracker) adoptForeign(incidents ...*incident) {
 	for _, least := range []relation{same, stage} {
 		for _, own := range incidents {
 			at := slices.IndexFunc(t.foreign, func(other *incident) bool {
-				return own.isOpen && !own.isAdopted && t.relate(other, &own.alert.Candidate, own.footprint()).relation >= least
+				return own.isOpen && !own.isAdopted &&
+					t.relate(other, &own.alert.Candidate, own.footprint()).relation >= least
 			})
 			if at >= 0 {
 				t.adopt(own, t.foreign[at])

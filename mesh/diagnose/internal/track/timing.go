@@ -45,6 +45,16 @@ const (
 	// TextHold is how long a claim must be untrue, or a note different, before the text changes. Pods that are
 	// restarted to repair the fault are ready again by then. A claim that paths work is withdrawn sooner.
 	TextHold = 10 * time.Second
+	// growthHold outlasts a chance run of lost probes.
+	growthHold = 5 * time.Second
+
+	// shortGap is the longest time after which a fault that returns once is recurring. After a longer one it takes a
+	// third occurrence at a steady period, and after longGap the fault is forgotten.
+	shortGap, longGap = 20 * time.Second, 5 * time.Minute
+	// gapMargin is how much longer than its longest gap a recurring finding waits for the next occurrence.
+	gapMargin = 2 * time.Second
+	// repairRetention exceeds the three turns in which the agents of the largest mesh probe all their paths again.
+	repairRetention = 30 * time.Minute
 )
 
 // rivalWaits say how long another diagnosis must be observed to replace that of an open finding; the first that applies

@@ -3,8 +3,8 @@
 // An incident is one fault. It publishes one diagnosis at a time, and what fails under that diagnosis is its footprint.
 // Each round has four steps:
 //
-//  1. assign.go relates each candidate to the incident whose footprint it overlaps. Those with the incident's
-//     diagnosis stand for it; several of them are one fault on several nodes.
+//  1. relate.go finds the incident whose footprint a candidate overlaps, and says what the candidate is to it.
+//     assign.go lets those with the incident's diagnosis stand for it; several of them are one fault on several nodes.
 //  2. open.go debounces the others. One that has lasted joins an incident as a further node, continues it as its next
 //     stage, succeeds it as another fault, or opens a new one. recurrence.go reopens that of a fault that returns, and
 //     interrupted.go adds up occurrences that are each too short.
