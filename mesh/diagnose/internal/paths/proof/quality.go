@@ -98,6 +98,23 @@ func queueShaped(in *Input) *Result {
 	})(in)
 }
 
+// isUnshaped reports whether host paths are affected, which cross only the uplinks, and these have no tc filter and no
+// queue in the direction of the loss. The shapers of pods are then no cause.
+func (in *Input) isUnshaped() bool {
+	if !in.IsNode() || !in.Cells.Touches(hh) {
+		return false
+	}
+	host, uplinks := in.Host(in.Node), in.devices(in.Node, onUplink)
+	mayShape := func(d device) bool {
+		link, control := host.Link(d.name), host.Control(d.name)
+		if link == nil || control == nil {
+			return true
+		}
+		return control.Ingress != "" || control.Egress != "" || link.HasQueue() && in.Lost != locate.InOnly
+	}
+	return len(uplinks) > 0 && !slices.ContainsFunc(uplinks, mayShape)
+}
+
 // bondLacksMember looks for a bond on the way of dead flows that has a member without a carrier.
 func bondLacksMember(in *Input) *Result {
 	if in.Node == none || in.Kind != causes.FlowBlackhole {

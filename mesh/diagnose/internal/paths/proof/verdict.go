@@ -57,6 +57,8 @@ type Context struct {
 	RunsCalico bool
 	// LacksDropCounters is set if Cilium's metrics are off and might prove the cause.
 	LacksDropCounters bool
+	// IsUnshaped is set if no queue or tc filter of the suspect node can hold the affected packets.
+	IsUnshaped bool
 	// LookupsSucceed is set if all hops of all walks are configured as on healthy paths.
 	LookupsSucceed, HasOnlyDefaultRoutes bool
 	// HopNode names the nodes with a broken hop, or is "". OddHop is that hop if no rule explains it, or nil.
@@ -165,7 +167,7 @@ func (d *diagnosis) context() Context {
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
-		Uplink: uplink, Advice: d.advice(),
+		Uplink: uplink, IsUnshaped: d.isUnshaped(), Advice: d.advice(),
 	}
 }
 

@@ -94,6 +94,7 @@ var relevant = map[message.Possible]func(*writer) bool{
 	advice.NodeFirewalls: (*writer).isPodToHost,
 	advice.NetworkFault:  func(w *writer) bool { return !w.Pattern.Spares(hh) },
 	advice.PhysicalLink:  (*writer).mayHitHosts,
+	advice.Queues:        func(w *writer) bool { return !w.context.IsUnshaped },
 	advice.DeadMember:    (*writer).mayHitHosts,
 	advice.PathMTU:       func(w *writer) bool { return w.mayHitHosts() || w.Pattern.Class == locate.TCPOnly },
 	advice.ReversePaths:  (*writer).mayBeReversePath,
