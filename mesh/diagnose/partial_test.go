@@ -57,6 +57,28 @@ func TestDetachedPodWithEstablishedFlows_IsNoHostFirewall(t *testing.T) {
 	w.saidOnly(causes.PodAttachmentBroken, causes.CauseUnknown)
 }
 
+// The established flows of some paths end sooner than the others, and of single kinds all do.
+func TestDetachedPodWithSomeDeadPaths_IsOneFinding(t *testing.T) {
+	for name, isDead := range map[string]func(from, to place) bool{
+		"with one peer":   func(from, to place) bool { return between(from, to, sick, 0) },
+		"single paths":    func(from, to place) bool { return from == place{1, mesh.Pod} || to == place{4, mesh.Host} },
+		"half of one way": func(from, _ place) bool { return from.network == mesh.Pod && from.node < 2 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := startWithEvidence(t, 5)
+			w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {
+				e, fails := podDetached(from, to)
+				if from.node != to.node && !isDead(from, to) {
+					e = effect{fails: onlyTCP, flows: 0x1f}
+				}
+				return e, fails
+			}})
+			w.run(30 * time.Second)
+			w.saidOnly(causes.PodAttachmentBroken, causes.CauseUnknown)
+		})
+	}
+}
+
 func TestFirewallOfNodeAndPods_IsOneFinding(t *testing.T) {
 	w := startWithEvidence(t, 5)
 	w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {

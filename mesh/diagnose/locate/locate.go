@@ -22,6 +22,9 @@ func (p *PathStats) Suspects() (all []Suspect) {
 	x := newExcuse(len(p.Nodes))
 	p.excused = x
 	p.eachBad(Unreachable, func(v vote) { p.ofBadPaths |= v.symptoms })
+	if p.ofBadPaths.Has(TCPOnly) {
+		p.findStatefulFilters()
+	}
 	occurs := p.ofBadPaths
 	p.eachBad(ICMPOnly, func(v vote) { occurs |= v.symptoms })
 	for c := range Class(Classes) {
@@ -334,6 +337,9 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 		}
 		if !isBad(0) && !isBad(1) || x.mask[n][Unreachable][Out]|x.mask[n][Unreachable][In] != 0 ||
 			slices.ContainsFunc(found, func(s Suspect) bool { return s.Node == n }) {
+			continue
+		}
+		if c == Unreachable && p.isBehindFilter(n) { // its paths within belong to its suspect of class TCPOnly
 			continue
 		}
 		if len(more) == 0 {

@@ -37,6 +37,8 @@ type PathStats struct {
 	ofBadPaths Symptoms
 	// withoutPings is the result of kindsWithoutPings.
 	withoutPings Kinds
+	// closures has one for each node, or is nil. Suspects sets it.
+	closures []closure
 }
 
 // Node is a node and its agents' numbers, -1 for none. A node that is absent or gone has none.
@@ -158,7 +160,7 @@ func (p *PathStats) Symptoms(a, b int, k mesh.PathKind) (Symptoms, bool) {
 		return 0, false
 	}
 	states, isKnown := p.View.StatesBetween(from, to, p.Family)
-	return p.symptomsOf(from, to, states), isKnown
+	return p.behindFilter(p.symptomsOf(from, to, states), int32(a), int32(b), k), isKnown
 }
 
 // Path returns a path between two nodes. It is the zero value, which is unknown, unless the path counts.

@@ -28,6 +28,7 @@ const (
 type vote struct {
 	a, b     int32
 	kind     mesh.PathKind
+	states   uint8
 	symptoms Symptoms
 	isLost   bool
 	// counts says whether it is among the newest from a, and among the newest to b.
@@ -150,7 +151,8 @@ func (p *PathStats) resolve(v *vote, i int, path mesh.Vote) bool {
 	if mesh.Family(path.Place&1) != p.Family || !p.Allows(int(to), standing.Destination) || v.a == v.b {
 		return false
 	}
-	v.symptoms = p.symptomsOf(i, int(to), path.States)
+	v.states = path.States
+	v.symptoms = p.behindFilter(p.symptomsOf(i, int(to), path.States), v.a, v.b, v.kind)
 	return true
 }
 
