@@ -18,7 +18,7 @@ func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance 
 		View: p.View, Family: p.Family, Tolerance: tolerance,
 		IsExcused: p.isExcused, IsObserved: p.isObserved, RoundTrip: p.roundTrip,
 	}
-	faults := counts.Update(in)
+	faults := slices.DeleteFunc(slices.Clone(counts.Update(in)), p.isOnsetOfFilter)
 	suspects = slices.DeleteFunc(suspects, func(s Suspect) bool {
 		return s.Class == Lossy && s.IsSlow() && s.noteSlow(counts, &in)
 	})
@@ -47,6 +47,12 @@ func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance 
 		}
 	}
 	return suspects
+}
+
+// isOnsetOfFilter reports whether the short outages of a node are the new flows that its stateful filter dropped before
+// they were known to be dead.
+func (p *PathStats) isOnsetOfFilter(f pool.Fault) bool {
+	return f.Effect == causes.Interrupted && f.IsNode() && p.isBehindFilter(f.Nodes[0])
 }
 
 // noteSlow passes the places of a suspect with slow paths to Pool.NoteSlow, and reports whether all of them are held.
