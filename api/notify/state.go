@@ -57,7 +57,8 @@ func Save(receivers []*Receiver) State {
 
 // Forget removes what is owed for an open finding, so that Restore sends nothing about it.
 func (s *State) Forget(id string) {
-	s.Incidents = slices.DeleteFunc(s.Incidents, func(in savedIncident) bool { return in.ID == id && in.ClosedAt == nil })
+	isOpen := func(in savedIncident) bool { return in.ID == id && in.ClosedAt == nil }
+	s.Incidents = slices.DeleteFunc(s.Incidents, isOpen)
 }
 
 // storedName identifies a receiver without its URL, which may hold a secret.

@@ -118,8 +118,8 @@ func (c savedState) Nodes() lifecycle.Saved {
 	return l.tracker.Save()
 }
 
-// DropOutdated removes the findings that the history shows as ended. Receivers still get their closings, unless a server
-// without the checkpoint has taken over. The failures and the phases of nodes from before that are outdated too.
+// DropOutdated removes the findings that the history shows as ended. Receivers still get their closings, unless a
+// server without the checkpoint has taken over. The failures and the phases of nodes from before that are outdated too.
 func (c savedState) DropOutdated(saved *checkpoint.State) {
 	if c.s.history == nil {
 		return

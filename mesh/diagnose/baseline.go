@@ -42,7 +42,7 @@ func inheritedVerdicts(alerts []track.Alert) map[string]*nodestate.Verdict {
 	verdicts := map[string]*nodestate.Verdict{}
 	for i := range alerts {
 		switch a := &alerts[i]; {
-		case !a.Closed.IsZero(), a.Class == locate.Fine:
+		case !a.Closed.IsZero(), a.Class == locate.Fine, a.Change != track.Unchanged:
 		case a.Restored.IsZero():
 			verdicts[a.ID] = nil
 		default:

@@ -71,6 +71,10 @@ type NodeFacts struct {
 	Labels map[string]string
 	// Machine is the UID of the Node, and BootID that of its present boot. Either is "" if it is unknown.
 	Machine, BootID string
+	// Pool is its node pool, node group or MachineSet; "" if the Node shows none.
+	Pool string
+	// Created is by the API server's clock.
+	Created time.Time
 	// System selects the commands of remedies.
 	System mesh.NodeSystem
 }
@@ -115,6 +119,7 @@ func (in *Input) standingInput() standing.Input {
 		return standing.Facts{
 			IsListed: isListed, IsGone: f.Gone, IsNotReady: f.NotReady,
 			Machine: f.Machine, BootID: f.BootID,
+			Pool: f.Pool, Created: f.Created, IsMarked: f.Leaving,
 		}
 	}
 	return standing.Input{View: in.View, Now: in.Now, Facts: facts, Terminating: in.Leaving}

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/pool"
 	"netchecker/mesh/diagnose/internal/services"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // Norms is what a server has learnt, and cannot learn again during a fault. Its JSON is a stored format.
@@ -21,6 +22,8 @@ type Norms struct {
 	LinkSpeeds learnt.Stored  `json:"link_speeds,omitempty"`
 	// Failures are those that the account is adding up.
 	Failures []account.Episode `json:"failures,omitempty"`
+	// Machines are those of the nodes that open findings name.
+	Machines map[string]standing.Machine `json:"machines,omitempty"`
 }
 
 // Norms returns a copy of them for a checkpoint.
@@ -30,6 +33,7 @@ func (t *Tracker) Norms() (n Norms) {
 	}
 	n.Checks, n.Services, n.LinkSpeeds = t.checks.Norms(), t.services.Norms(), t.speeds.Norms()
 	n.Failures = t.leftovers.account.Save()
+	n.Machines = t.standings.SaveMachines(t.namedNodes())
 	return n
 }
 
@@ -39,6 +43,7 @@ func (t *Tracker) RestoreNorms(n Norms, now time.Time) {
 		t.pools[f].RestoreDelays(n.Delays[f], now)
 	}
 	t.leftovers.account.Restore(n.Failures, now)
+	t.standings.RestoreMachines(n.Machines)
 	t.checks.Restore(n.Checks, now)
 	t.services.Restore(n.Services, now)
 	t.speeds.Restore(n.LinkSpeeds, now)

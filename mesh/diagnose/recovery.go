@@ -29,7 +29,13 @@ type recovery struct {
 }
 
 // observe returns what the paths, results or agents of a finding show now.
-func (r *recovery) observe(c *finding.Candidate) track.Outcome { return outcomeOf(r.sample(c)) }
+func (r *recovery) observe(c *finding.Candidate) track.Outcome {
+	outcome := outcomeOf(r.sample(c))
+	if outcome == track.Removed && r.awaitsSuccessor(c) {
+		return track.Vacant
+	}
+	return outcome
+}
 
 func outcomeOf(states [probe.States]int) track.Outcome {
 	ok, failing := states[probe.OK], states[probe.Failing]

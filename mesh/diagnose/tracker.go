@@ -86,6 +86,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Standings: standings, ComesAndGoes: t.comesAndGoes, Held: t.leftovers.held,
 		Observe: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).observe,
 	})
+	withdrawCauses(alerts, r)
 	t.diagnosed = t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) inhibit.Standing { return t.standingOf(found.explained.Final(key)) })
 	alerts = slices.DeleteFunc(alerts, func(a track.Alert) bool { return t.accepted.Declares(a.Key) })

@@ -38,11 +38,11 @@ func lifecycleOf(nodes map[string]Node, pods []Pod, isCurrent bool) *lifecycle.C
 			NodeFacts: diagnose.NodeFacts{
 				Leaving: n.Leaving, Cordoned: n.Cordoned, NotReady: n.NotReady, Lost: n.Lost, Machine: n.UID,
 				BootID: n.bootID, NoLoadBalancer: n.NoLoadBalancer, PodCIDRs: n.PodCIDRs, Labels: n.labels,
-				System: n.system, ExternalIPs: n.ExternalIPs,
+				System: n.system, ExternalIPs: n.ExternalIPs, Pool: n.pool, Created: n.created,
 			},
-			Zone: n.Zone, IsStarting: n.isStarting, Created: n.created, Announced: n.announced,
+			Zone: n.Zone, IsStarting: n.isStarting, Announced: n.announced,
 			ReadyChanged: n.readyChanged, IsShuttingDown: n.isShuttingDown,
-			Pool: n.pool, IsPoweredOff: n.isPoweredOff, HasScheduledEvent: n.hasScheduledEvent,
+			IsPoweredOff: n.isPoweredOff, HasScheduledEvent: n.hasScheduledEvent,
 		}
 	}
 	if pods != nil {

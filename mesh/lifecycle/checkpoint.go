@@ -147,7 +147,8 @@ func (t *Tracker) passOnSaved(now time.Time) {
 		if !s.IsTrying || exists && listed.Machine == s.Machine {
 			continue
 		}
-		n := &node{name: name, listed: Node{Pool: s.Pool, Zone: s.Zone}, isListed: true, hasHadAgents: true}
+		n := &node{name: name, listed: Node{Zone: s.Zone}, isListed: true, hasHadAgents: true}
+		n.listed.Pool = s.Pool
 		n.listed.BootID = s.BootID
 		n.restore(&s, t.limits, t.savedAt, now)
 		t.passOn(n, notAfter(t.savedAt, now))

@@ -22,8 +22,6 @@ type Cluster struct {
 type Node struct {
 	diagnose.NodeFacts
 	Zone string
-	// Pool is its node pool, node group or MachineSet; "" if the Node shows none.
-	Pool string
 	// IsStarting is set while a condition or a taint says that its network is not set up.
 	IsStarting bool
 	// IsShuttingDown is set during the kubelet's graceful node shutdown.
@@ -34,7 +32,6 @@ type Node struct {
 	// HasScheduledEvent is set while the platform announces a freeze, reboot, repair or eviction. The node need not be
 	// cordoned.
 	HasScheduledEvent bool
-	Created           time.Time
 	// ReadyChanged is when the condition Ready last changed.
 	ReadyChanged time.Time
 	// Announced is when it was cordoned, marked for removal or given a scheduled event; zero if that is not recorded.

@@ -39,7 +39,8 @@ type state struct {
 	// stopped is when it last stopped during the absence, and hasRun is set if it has run since.
 	stopped time.Time
 	hasRun  bool
-	// isPlanned is set if the node was healthy at some time under its present cordon or taint.
+	// isPlanned is set if at some time under its present cordon or taint the node was healthy, or ran with a finding.
+	// That finding stays open during the absence.
 	isPlanned bool
 	// spent is the time of its recent absences, so that a node that keeps stopping reaches its limit too.
 	spent time.Duration
@@ -59,6 +60,8 @@ type observation struct {
 	isCurrent bool
 	// isHealthy is set if its agents report, and neither a finding nor most peers say that it is broken.
 	isHealthy bool
+	// isRunning is set if its agents report.
+	isRunning bool
 	// isStopped is set if its agents have fallen silent or are about to, and isShutDown if that happened in order.
 	isStopped, isShutDown bool
 	// hasBooted is set in the one step that finds a new boot.
@@ -154,7 +157,7 @@ func (s *state) followPower(o *observation, l Limits) {
 // serve decides whether an absence begins.
 func (s *state) serve(o *observation, l Limits) {
 	wasPlanned := s.isPlanned
-	s.isPlanned = o.isAnnounced() && (wasPlanned || o.isHealthy)
+	s.isPlanned = o.isAnnounced() && (wasPlanned || o.isHealthy || o.hasFinding && o.isRunning)
 	if o.isHealthy && !o.isStopped {
 		s.isOverdue = false
 		if s.isPlanned && !wasPlanned || o.now.Sub(s.ended) >= l.Maintenance {
@@ -180,8 +183,6 @@ func (s *state) stop(o *observation, l Limits) {
 		s.begin(mesh.PhaseMaintenance, reasonScheduled, o.now, l.Maintenance-s.spent)
 	case s.isPlanned:
 		s.begin(mesh.PhaseMaintenance, reasonCordoned, o.now, l.Maintenance-s.spent)
-	case o.isShutDown && o.hasFinding:
-		s.isOverdue = true
 	case o.isShutDown:
 		s.begin(mesh.PhaseMaintenance, reasonShutDown, o.now, l.Maintenance-s.spent)
 	}

@@ -114,7 +114,8 @@ func TestResumed_CountsTheSettlingOfAYoungNodeFromItsReadiness(t *testing.T) {
 	now := time.Unix(1_790_000_000, 0)
 	phases := map[time.Duration]mesh.Phase{time.Second: mesh.PhaseJoining, time.Minute: mesh.PhaseServing}
 	for age, want := range phases {
-		n := &Node{Created: now.Add(-age), ReadyChanged: now.Add(-age)}
+		n := &Node{ReadyChanged: now.Add(-age)}
+		n.Created = now.Add(-age)
 		if s := resumed(n, Limits{}.withDefaults(), now); s.Phase != want || s.limit.Sub(n.Created) > DefaultSettle {
 			t.Errorf("Ready for %v: %+v, want %s", age, s.Absence, want)
 		}

@@ -149,10 +149,11 @@ func (n *node) observe(p *paths, isCurrent bool) observation {
 	o.hasFinding = n.hadFinding || p.isBlamed[n.name]
 	failing := max(n.agents[mesh.Pod].failing, n.agents[mesh.Host].failing)
 	o.isHealthy = silent == 0 && !o.hasFinding && 2*failing < max(p.reportingNodes, 1)
+	o.isRunning = live > 0 && silent == 0
 	saidGoodbye := left > 0 && live+silent == 0 && !n.hasLostItsPods()
 	// The kubelet may end the CNI's pod before those of the agents.
 	o.isShutDown = n.listed.IsShuttingDown || saidGoodbye && n.listed.NotReady
-	o.isStopped = o.isShutDown || saidGoodbye || silent > 0 && live == 0
+	o.isStopped = o.isShutDown || saidGoodbye || n.hasFallenSilent(o.hasFinding)
 	if n.Phase != mesh.PhaseServing {
 		o.firstRuns, o.allRun = n.runsSince(o.now)
 	}
@@ -171,6 +172,13 @@ func (n *node) countAgents() (live, left, silent int) {
 		}
 	}
 	return live, left, silent
+}
+
+// hasFallenSilent goes by the host agent alone if the node has a finding. The paths to its pod agent may have failed
+// already, and then do not show that it stops.
+func (n *node) hasFallenSilent(hasFinding bool) bool {
+	live, _, silent := n.countAgents()
+	return silent > 0 && live == 0 || hasFinding && n.agents[mesh.Host].isSuspected
 }
 
 // hasLostItsPods reports whether the agents were taken off a node that stays, as by a new nodeSelector.

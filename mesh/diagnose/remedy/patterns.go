@@ -34,13 +34,18 @@ var patternRemedies = []*Remedy{
 			"A pod of the CNI that is missing or not running."),
 		advise(Anywhere, "Pause any rollout that reboots or replaces further nodes."),
 	}},
-	CompareNewNode, PassPings, PassInNetwork, BypassProxy, GiveOwnZone, FindCorruption, FindPeriodicEvent,
+	AwaitSuccessor, CompareNewNode,
+	PassPings, PassInNetwork, BypassProxy, GiveOwnZone, FindCorruption, FindPeriodicEvent,
 }
 
 // The remedies that rules select.
 var (
 	CompareNewNode = &Remedy{Kinds: ofKinds(causes.NodeDown), When: "If the node is Ready and has never reported",
 		Steps: []Step{advise(Network, "Give the node the security groups and routes of the nodes that work.")}}
+	AwaitSuccessor = &Remedy{Kinds: ofKinds(causes.NodesAbsent), When: "If a broken node was removed", Steps: []Step{
+		checkAt(Kubectl, "List the nodes by age.", "kubectl get nodes --sort-by=.metadata.creationTimestamp",
+			"A new node of the same pool, and whether it is Ready."),
+	}}
 	ExplainNode = &Remedy{Kinds: ofKinds(causes.Unexplained), When: "If it is not about paths", Steps: []Step{
 		checkAt(Anywhere, "Show what is known about the node.", "netcheck explain {node}",
 			"How it differs from healthy nodes."),

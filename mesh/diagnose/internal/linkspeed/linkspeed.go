@@ -73,7 +73,8 @@ type slowCard struct {
 func (h *History) Evaluate(
 	v *mesh.View, standings *standing.Round, facts func(node string) standing.Facts, now time.Time,
 ) (list []*finding.Candidate) {
-	if now.Sub(h.read) >= readEvery {
+	hasBooted := func(s slowCard) bool { return standings.TimesOf(s.node).Booted.After(h.read) }
+	if now.Sub(h.read) >= readEvery || slices.ContainsFunc(h.slow, hasBooted) {
 		h.read = now
 		h.readCards(v, standings)
 		h.remember(facts, now)

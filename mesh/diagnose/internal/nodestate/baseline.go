@@ -101,9 +101,13 @@ func (b *Baseline) Learn(v *mesh.View, standings *standing.Round, faults []Fault
 	}
 }
 
-// of returns the baseline of an agent, which begins anew with each boot and absence of its node.
+// of returns the baseline of an agent, which begins anew with each boot and absence of its node. The verdicts that
+// stand in for it end then.
 func (b *Baseline) of(agent mesh.Key, since time.Time) *agentBaseline {
 	r := b.agents[agent]
+	if r != nil && !r.since.Equal(since) {
+		maps.DeleteFunc(b.verdicts, func(_ string, v *Verdict) bool { return slices.Contains(v.Nodes, agent.Node) })
+	}
 	if r == nil || !r.since.Equal(since) {
 		r = &agentBaseline{since: since}
 		b.agents[agent] = r

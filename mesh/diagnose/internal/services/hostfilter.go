@@ -3,6 +3,7 @@ package services
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -178,7 +179,10 @@ func (e *Evaluator) testOf(h hostedEndpoint) *experiment.Result {
 		}
 		for _, r := range h.reports {
 			if r.status == failed && e.View.Agent(r.agent).Key == result.From {
-				return result.Since(h.began(&r))
+				times := []time.Time{
+					h.began(&r), e.Standings.TimesOf(h.node).Since(), e.Standings.TimesAt(r.agent).Since(),
+				}
+				return result.Since(slices.MaxFunc(times, time.Time.Compare))
 			}
 		}
 	}

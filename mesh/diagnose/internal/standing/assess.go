@@ -31,6 +31,10 @@ type Facts struct {
 	IsListed, IsGone, IsNotReady bool
 	// Machine and BootID are "" if they are unknown.
 	Machine, BootID string
+	// Pool is "" if the Node shows none. IsMarked is set if its removal was announced.
+	Pool     string
+	IsMarked bool
+	Created  time.Time
 }
 
 // History is what Assess keeps between rounds. The zero value is empty. It is not safe for concurrent use.
@@ -59,7 +63,7 @@ func Of(v *mesh.View) *Round {
 // Assess returns the standings of the next round.
 func (h *History) Assess(in Input) *Round {
 	if h.runs == nil {
-		h.started, h.runs, h.nodes = in.Now, map[mesh.Key]run{}, map[string]*node{}
+		h.started, h.runs = in.Now, map[mesh.Key]run{}
 	}
 	v := in.View
 	r := &Round{Agents: make([]Standing, v.Len()), nodes: make([]*node, v.Len()), in: in, history: h}
@@ -75,6 +79,9 @@ func (h *History) Assess(in Input) *Round {
 		}
 		r.nodes[i] = n
 		r.Agents[i] = ofNode | h.followRun(&in, i) | h.ofReports(&in, i)
+		if m.Network == mesh.Host && n.machine.BootID == "" {
+			n.followUplink(&in, i)
+		}
 		_, isExcused := v.Absences().Agents[m.Name]
 		// The pods of a dead node are deleted as well.
 		if isExcused || in.Terminating[m.Name] && !ofNode.Has(NotReady) {

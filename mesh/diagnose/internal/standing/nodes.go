@@ -1,9 +1,9 @@
 package standing
 
 import (
-	"cmp"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/probe/evidence"
 )
 
@@ -26,7 +26,8 @@ func (t Times) Since() time.Time {
 // node is the history of a node's name.
 type node struct {
 	Times
-	machine, bootID string
+	machine Machine
+	uplink  uplink
 }
 
 // absenceRetention is how long the history of a node without agents outlasts its absence.
@@ -34,23 +35,31 @@ const absenceRetention = 10 * time.Minute
 
 // followNode records the changes of a node, and returns it with its standing.
 func (h *History) followNode(in *Input, name string) (*node, Standing) {
-	n, facts := h.nodes[name], in.Facts(name)
-	if n == nil {
-		n = &node{}
-		h.nodes[name] = n
-	}
-	if differ(n.machine, facts.Machine) {
+	n, facts := h.node(name), in.Facts(name)
+	if differ(n.machine.UID, facts.Machine) {
 		n.Replaced, n.Booted = in.Now, in.Now
 	}
-	if differ(n.bootID, facts.BootID) {
+	if differ(n.machine.BootID, facts.BootID) {
 		n.Booted = in.Now
 	}
-	n.machine, n.bootID = cmp.Or(facts.Machine, n.machine), cmp.Or(facts.BootID, n.bootID)
+	n.machine.follow(facts, in.Now)
 	s := in.ofNode(name, facts)
 	if !s.Allows(Member) {
 		n.Absent, h.lastAbsence = in.Now, in.Now
 	}
 	return n, s
+}
+
+func (h *History) node(name string) *node {
+	if h.nodes == nil {
+		h.nodes = map[string]*node{}
+	}
+	n := h.nodes[name]
+	if n == nil {
+		n = &node{}
+		h.nodes[name] = n
+	}
+	return n
 }
 
 // differ reports whether two IDs are known and not equal.
@@ -70,7 +79,7 @@ func (r *Round) TimesAt(agent int) Times { return r.nodes[agent].Times }
 func (r *Round) TimesOf(node string) Times { return r.nodeNamed(node).Times }
 
 // MachineOf tells a node from earlier ones with its name. It returns "" if Kubernetes has not listed it.
-func (r *Round) MachineOf(node string) string { return r.nodeNamed(node).machine }
+func (r *Round) MachineOf(node string) string { return r.nodeNamed(node).machine.UID }
 
 // LastAbsence returns the last round in which any node was absent or gone.
 func (r *Round) LastAbsence() time.Time { return r.history.lastAbsence }
@@ -81,5 +90,18 @@ func (r *Round) EvidenceOf(agent int) (*evidence.Packed, time.Time) {
 	if packed == nil || !r.Allows(agent, Evidence) || !at.After(r.TimesAt(agent).Since()) {
 		return nil, time.Time{}
 	}
+	if r.Agents[agent].Has(Silent) && r.siblingStarted(agent).After(at) {
+		return nil, time.Time{} // the machine may be another one, which Kubernetes has yet to report
+	}
 	return packed, at
+}
+
+// siblingStarted returns when the other agent of a node was last seen to start; the zero time if it was not.
+func (r *Round) siblingStarted(agent int) time.Time {
+	key := r.in.View.Agent(agent).Key
+	key.Network = (key.Network + 1) % mesh.Networks
+	if seen := r.history.runs[key].seen; seen.After(r.history.started) {
+		return seen
+	}
+	return time.Time{}
 }

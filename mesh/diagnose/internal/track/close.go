@@ -17,6 +17,8 @@ type Outcome uint8
 const (
 	// Unobserved footprints have too few results, or only such as a new agent gives in spite of the fault.
 	Unobserved Outcome = iota
+	// Vacant ones are gone with broken nodes, whose pool has not shown a working successor yet.
+	Vacant
 	// Failing is nearly all of it, and PartlyFailing most.
 	Failing
 	PartlyFailing
@@ -109,6 +111,9 @@ func (t *Tracker) hasEnded(in *incident, r *Round) bool {
 	switch {
 	case outcome == Removed:
 		return true
+	case outcome == Vacant:
+		a.change = NodeRemoved
+		return false
 	case outcome < Recovering:
 		return false
 	case absent < maxRestart && (a.isStopped(t.now) && a.passesFirstProbes() || t.isClaimed(in, outcome)):

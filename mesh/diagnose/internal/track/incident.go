@@ -28,6 +28,8 @@ type incident struct {
 	isOpen bool
 	// grown is when it opened or last reached a further node.
 	grown time.Time
+	// heirs are the new nodes that have the fault in place of those that its labels name.
+	heirs []string
 	// members are the candidates that stand for it in this round, and claims the others that are related to it.
 	members []*finding.Candidate
 	claims  []claim
@@ -140,7 +142,8 @@ func (in *incident) hasSpreadTo(c *finding.Candidate) bool {
 	isNamed := c.Labels().Node != "" && finding.Subset(c.Location.Nodes, []string{in.labels.Node, in.labels.Peer})
 	// A pair may turn out to be the fault of one of its nodes, and the reverse.
 	isRelocated := c.Location.Scope == locate.ScopePair && slices.Contains(c.Location.Nodes, in.labels.Node)
-	return in.labels.Node != "" && !isNamed && !isRelocated
+	isInherited := len(in.heirs) > 0 && slices.Equal(c.Location.Nodes, in.heirs)
+	return in.labels.Node != "" && !isNamed && !isRelocated && !isInherited
 }
 
 func (in *incident) publish(now time.Time) Alert {
@@ -157,6 +160,9 @@ func (in *incident) publish(now time.Time) Alert {
 		if in.hasExpired {
 			out.LastObserved = a.confirmed.UTC()
 		}
+	case a.change >= NodeBooted:
+		out.LastObserved, out.Change = a.confirmed.UTC(), a.change
+		return out
 	case now.Sub(a.confirmed) >= closing, !a.Restored.IsZero(): // what it says of the present may no longer be so
 		out.LastObserved, out.Text.Observed = a.confirmed.UTC(), nil
 		out.Text.Detail = message.Join(lastObserved(out.LastObserved, now), out.Text.Detail)

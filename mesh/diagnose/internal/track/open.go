@@ -165,7 +165,7 @@ func (t *Tracker) fire(a *alert, c *finding.Candidate, l link) {
 		}
 	case isFree && l.relation >= spread:
 		if l.relation == spread {
-			l.move(0, t.now)
+			t.moveTo(l.incident, c)
 		}
 		a.restarted = l.alert.restarted
 		t.resolve(l.alert)

@@ -22,6 +22,9 @@ type Record struct {
 	Opened time.Time      `json:"opened"`
 	// Grown is when it last reached a further node; zero in the records of releases up to 2.4.0.
 	Grown time.Time `json:"grown,omitzero"`
+	// Change and Heirs are what has become of its machines.
+	Change Change   `json:"change,omitempty"`
+	Heirs  []string `json:"heirs,omitempty"`
 	// Observed changes with each round that confirms the finding.
 	Observed time.Time      `json:"observed"`
 	Series   recordedSeries `json:"series,omitzero"`
@@ -80,7 +83,7 @@ func recordOf(in *incident) Record {
 	a := in.alert
 	r := Record{
 		ID: in.id, Key: in.key, Labels: in.labels, Since: in.since, Opened: in.opened, Observed: a.confirmed,
-		Grown:  in.grown,
+		Grown: in.grown, Change: a.change, Heirs: in.heirs,
 		Series: recordedSeries{Count: in.count, First: in.first, Latest: in.latest, Hold: in.hold},
 
 		Subject: a.Key.Parts(), Kind: a.Kind, Cause: a.Cause, Severity: a.Severity, Class: finding.ClassNames[a.Class],
@@ -106,13 +109,13 @@ func (r *Record) incident() *incident {
 	}
 	a := &alert{
 		Candidate: r.candidate(locate.Class(class)), state: firing, peak: r.Weight,
-		since: r.Since, began: r.Opened, seen: r.Observed,
+		since: r.Since, began: r.Opened, seen: r.Observed, change: min(r.Change, NodeRemoved),
 	}
 	a.text = message.Text{Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check, Steps: r.Remedy}
 	a.textProof = a.Proof
 	in := &incident{
 		identity: identity{id: r.ID, key: r.Key, since: r.Since, opened: r.Opened, labels: r.Labels}, isOpen: true,
-		grown: r.Grown,
+		grown: r.Grown, heirs: r.Heirs,
 		series: series{
 			firstCause: r.Cause, earlierCause: r.Cause, count: max(r.Series.Count, 1),
 			first: r.Series.First, latest: r.Series.Latest, hold: min(r.Series.Hold, 2*longGap),

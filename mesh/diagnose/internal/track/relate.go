@@ -87,11 +87,10 @@ func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprin
 	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}
 	isKnown := t.byKey[c.Key] == in || c.Key == in.alert.Key
-	isGrowing := t.now.Sub(in.grown) < growing
 	switch {
 	case isKnown && !f.HasPaths: // its key names what fails, wherever that is
 		l.relation, l.overlap = same, 1
-	case l.overlap == 0 && isGrowing && own.HasSortOf(f) && inhibit.MayGroup(&in.alert.Candidate, c):
+	case l.overlap == 0 && own.HasSortOf(f) && t.mayReach(in, c):
 		l.relation = spread
 	case l.overlap == 0:
 		return link{}
@@ -101,6 +100,11 @@ func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprin
 		l.relation = t.relateOverlapping(in, c, f, isKnown)
 	}
 	return l
+}
+
+// mayReach reports whether a candidate at other nodes may be the fault of an incident.
+func (t *Tracker) mayReach(in *incident, c *finding.Candidate) bool {
+	return t.now.Sub(in.grown) < growing && inhibit.MayGroup(&in.alert.Candidate, c) || t.isInherited(in, c)
 }
 
 // relateOverlapping compares the diagnoses of two footprints that overlap. isKnown is set if the candidate's key has
@@ -200,7 +204,7 @@ func isFurtherOutage(was, is *finding.Candidate, old, now *account.Footprint) bo
 // hasEndedBefore reports whether a candidate has another diagnosis, and its paths began to fail after the finding's was
 // last confirmed. Paths that lose only some probes do that by chance, and so do those of new agents.
 func (a *alert) hasEndedBefore(c *finding.Candidate) bool {
-	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine && !a.isStopped(a.agreed)
+	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine && !a.isStopped(a.agreed) && a.change < NodeReplaced
 	return isSteady && !a.isSilence() && !a.SameDiagnosis(c) && c.Since.After(a.agreed) && c.Supported.After(c.Since)
 }
 

@@ -55,6 +55,7 @@ type rival struct {
 func (a *alert) adopt(c finding.Candidate) {
 	a.render(&c)
 	a.Candidate, a.adopted, a.footprint = c, a.seen, nil
+	a.change = Unchanged
 }
 
 func (a *alert) render(c *finding.Candidate) {

@@ -27,6 +27,8 @@ const (
 	growing = 5 * time.Minute
 	// moving is how long a fault that has gone from node to node may take to show at the next one.
 	moving = time.Minute
+	// inheriting is how long after its creation a node may take to show a fault that it has from its pool.
+	inheriting = 20 * time.Minute
 	// booting is how long the network of a node or an agent that was down takes to come up.
 	booting = 12 * time.Second
 	// afterRestart is how long new agents or a new server need to show a fault as it is. A finding waits at most

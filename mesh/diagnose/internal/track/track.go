@@ -13,8 +13,8 @@
 //     merges if another incident has become about the same fault. Otherwise it stays open.
 //
 // A candidate counts by the times of its observations, not by its own age: its paths must have failed after the last
-// repair (repairs.go). An incident's clock stops while its observers restart. timing.go has all waits, incident.go what
-// receivers see, and record.go the checkpoint.
+// repair (repairs.go). An incident's clock stops while its observers restart. machines.go follows it through reboots
+// and replacements. timing.go has the waits, incident.go what receivers see, and record.go the checkpoint.
 package track
 
 import (
@@ -55,6 +55,8 @@ type alert struct {
 	paused time.Time
 	// restarted is the last round in which the agents that observe it, or the server, were restarting.
 	restarted time.Time
+	// change is what has happened to its machines since its diagnosis was made.
+	change Change
 	// since and incident are set when it fires.
 	since    time.Time
 	incident *incident
@@ -88,6 +90,8 @@ type Tracker struct {
 	foreign []*incident
 	// held is Round.Held of the last round.
 	held []string
+	// standings are those of the round during Update, and else nil.
+	standings *standing.Round
 	// repairs has the last one of each key.
 	repairs        map[finding.Key]repair
 	now, lastRound time.Time
@@ -136,6 +140,8 @@ type Alert struct {
 	Text                         message.Text
 	// Closed is zero while it is open.
 	Closed time.Time
+	// Change is set if it is open, and its diagnosis is that of an earlier machine or boot.
+	Change Change
 	// IsSettled is set if the last round has confirmed it, and no observation that may change it is on its way.
 	IsSettled bool
 }
@@ -206,6 +212,9 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 func (t *Tracker) Update(r Round) []Alert {
 	t.init()
 	t.held, r.outcomes = r.Held, map[*alert]Outcome{}
+	t.standings = r.Standings
+	defer func() { t.standings = nil }() // it holds the view
+	t.noteMachines()
 	t.noteChanges(r.Candidates)
 	others := t.assign(&r)
 	for _, a := range t.firing() {
@@ -280,7 +289,7 @@ func (t *Tracker) follow(in *incident, r *Round) {
 		a.paused = time.Time{}
 	}
 	switch {
-	case in.hasJoined:
+	case in.hasJoined, a.change != Unchanged:
 		a.adopt(*c)
 		a.rivals, a.confirmed, a.agreed, a.peak = nil, t.now, t.now, max(a.peak, c.Weight)
 	case !isNew:
