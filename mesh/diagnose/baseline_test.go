@@ -39,7 +39,9 @@ func TestBaseline_IsLearntBesideALastingFault(t *testing.T) {
 				w.inject(lasting)
 				before := w.runSlowly(44 * time.Second)
 				w.faults = append(w.faults, fault{path: o.path, began: w.now})
-				isLasting := func(f Finding) bool { return f.ID == before[0].ID }
+				isLasting := func(f Finding) bool { // the same fault at the second node joins it
+					return f.ID == before[0].ID && len(f.Location.Nodes) == len(before[0].Location.Nodes)
+				}
 				found := slices.DeleteFunc(w.runSlowly(44*time.Second), isLasting)
 				said := strings.Join(sentences("", found), "\n")
 				if len(found) == 0 && tt.node != sick {

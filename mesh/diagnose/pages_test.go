@@ -126,6 +126,111 @@ func TestPages_ASilenceCoversNoOtherFaultOfItsNode(t *testing.T) {
 	}
 }
 
+func TestPages_DeadNodesThatReturnBrokenPageAgain(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		nodes   []int
+		gap     int
+		entries []accept.Entry
+	}{
+		{nodes: []int{2}}, {nodes: []int{2, 4}}, {nodes: []int{2, 4}, gap: 40}, {nodes: []int{1, 2, 3, 4}},
+		{nodes: []int{2, 4}, entries: []accept.Entry{{Kinds: []causes.Kind{causes.Partition}, Reason: "intended"}}},
+	} {
+		p := &pager{world: newWorld(t, 12, nil).start()}
+		p.tracker.Accept(tt.entries)
+		for _, node := range tt.nodes {
+			p.add(poweredOff(node))
+			p.pass(tt.gap)
+		}
+		p.pass(60)
+		p.faults = []fault{overlayCut(tt.nodes...)}
+		p.pass(60)
+		if len(p.firing) != 1 || p.firing[0].labels.Kind != causes.OverlayBroken {
+			t.Errorf("%+v: the alerts are %v", tt, p.firing)
+		}
+	}
+}
+
+func TestPages_AnIncidentKeepsItsUnobservedNode(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: newWorld(t, 8, nil).start()}
+	p.add(overlayCut(2))
+	p.pass(30)
+	p.excuse(mesh.PhaseMaintenance, 2)
+	p.add(poweredOff(2))
+	p.pass(30)
+	p.add(overlayCut(4))
+	p.pass(30)
+	p.faults = p.faults[:2]
+	p.pass(90)
+	if p.want(2, 1); p.firing[0] != p.pages[0] {
+		t.Errorf("%q is open", p.open[0].Title)
+	}
+}
+
+func TestPages_AGroupSaysWhatIsTrueOfAllItsNodes(t *testing.T) {
+	t.Parallel()
+	cutOff := poweredOff(2)
+	cutOff.silent = nil
+	noTCP := func(isHit func(from, to place) bool) fault {
+		return fault{path: func(from, to place) (effect, bool) {
+			return effect{fails: onlyTCP, forth: true}, from.node != to.node && isHit(from, to)
+		}}
+	}
+	lossy := func(node int, share float64) fault {
+		return fault{path: func(from, to place) (effect, bool) {
+			return effect{lossy: share, forth: true, back: true}, touches(from, to, node)
+		}}
+	}
+	for name, faults := range map[string][2]fault{
+		"cut off and dead": {cutOff, poweredOff(4)},
+		"light and heavy":  {lossy(2, 0.1), lossy(4, 0.6)},
+		"in and out": {
+			noTCP(func(_, to place) bool { return to.node == 2 }),
+			noTCP(func(from, _ place) bool { return from.node == 4 }),
+		},
+	} {
+		p := &pager{world: newWorld(t, 8, nil).start()}
+		for _, f := range faults {
+			p.add(f)
+			p.pass(40)
+		}
+		if len(p.open) != 2 {
+			t.Errorf("%s: %d findings, the first %q", name, len(p.open), p.open[0].Title)
+		}
+	}
+}
+
+func TestPages_AFurtherNodeHasNotRecurred(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: newWorld(t, 8, nil).start()}
+	for range 3 {
+		p.heal()
+		p.pass(12)
+		p.add(overlayCut(2))
+		p.pass(15)
+	}
+	p.add(overlayCut(4))
+	p.pass(15)
+	p.faults = p.faults[1:]
+	p.pass(60)
+	if title := p.open[0].Title; strings.Contains(title, "Recurring") {
+		t.Error(title)
+	}
+}
+
+func TestPages_AllNodesAreNamedOnceSomeAreRepaired(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: newWorld(t, 10, nil).start()}
+	p.add(overlayCut(0, 1, 2, 3, 4, 5, 6, 7, 8, 9))
+	p.pass(40)
+	p.faults = []fault{overlayCut(0, 1, 2, 3, 4, 5, 6)}
+	p.pass(40)
+	if p.want(1, 1); len(p.open[0].Location.Nodes) != 7 {
+		t.Error(p.open[0].Title)
+	}
+}
+
 func TestPages_EachFamilyKeepsItsOwnIncident(t *testing.T) {
 	t.Parallel()
 	tunnel := overlayCut(2)

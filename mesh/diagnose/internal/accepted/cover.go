@@ -58,7 +58,6 @@ func (c *cover) addAbsentNode(node string) {
 }
 
 func (c *cover) addFinding(f *finding.Candidate) {
-	c.findings[f.Key] = true
 	c.addPaths(f)
 	if !f.IsSilence() {
 		return

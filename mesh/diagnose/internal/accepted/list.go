@@ -265,6 +265,7 @@ func (l *List) matchAlerts(alerts []track.Alert, c *cover) map[string]*mesh.Acce
 	for i := range alerts {
 		if a := &alerts[i]; by[a.ID] != nil && a.Closed.IsZero() && !l.Declares(a.Key) {
 			c.addFinding(&a.Candidate)
+			c.findings[a.Key] = c.findings[a.Key] || a.HasCandidate // else the key may be that of another fault by now
 		}
 	}
 	return by

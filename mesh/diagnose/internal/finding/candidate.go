@@ -80,6 +80,8 @@ type Candidate struct {
 	// Note comes from Kubernetes, and CNINote from the health endpoints of the CNI's agents.
 	Note, CNINote Note
 
+	// Members are some of the candidates of single nodes that a group stands for; nil if it is no group.
+	Members []Candidate
 	// Suspect is set for a candidate about paths.
 	Suspect *Suspect
 }

@@ -33,9 +33,13 @@ const (
 // sampleOf copies the first member of a group and some others, spread evenly.
 func sampleOf(members []*finding.Candidate) (sample []finding.Candidate) {
 	for _, c := range locate.Spread(members, maxCompared) {
-		sample = append(sample, *c)
+		if c.Members != nil {
+			sample = append(sample, c.Members...)
+		} else {
+			sample = append(sample, *c)
+		}
 	}
-	return sample
+	return locate.Spread(sample, maxCompared)
 }
 
 // textOfGroup returns the message of a fault that many nodes have.

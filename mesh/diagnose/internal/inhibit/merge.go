@@ -278,6 +278,7 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	finding.SortSelectors(first.Paths)
 	first.Key, first.Nodes, first.Location.Nodes, first.Location.Culprit = key, nodes, nodes, ""
 	first.Message = func() message.Text { return textOfGroup(sample, nodes) }
+	first.Members = sample
 }
 
 // MayGroup reports whether two candidates are the same fault of single nodes or of a group of them. An entry accepts
@@ -287,7 +288,20 @@ func MayGroup(a, b *finding.Candidate) bool {
 		return false
 	}
 	return isOfNodes(a) && isOfNodes(b) && symptomOf(a) == symptomOf(b) && a.Cause == b.Cause &&
-		a.IsOneFamily == b.IsOneFamily && (!a.IsOneFamily || a.Family == b.Family)
+		a.IsOneFamily == b.IsOneFamily && (!a.IsOneFamily || a.Family == b.Family) && haveSimilarExtents(a, b)
+}
+
+// haveSimilarExtents reports whether the text of one candidate is about true of another one.
+func haveSimilarExtents(a, b *finding.Candidate) bool {
+	const factor = 2
+	isNear := func(x, y float64) bool { return max(x, y) <= factor*min(x, y) }
+	x, y := &a.Extent, &b.Extent
+	if a.Measure != nil && b.Measure != nil && a.Measure.Direction != b.Measure.Direction {
+		return false
+	}
+	hasPaths := x.Paths.Includes(y.Paths) || y.Paths.Includes(x.Paths)
+	return hasPaths && (a.Class != locate.Lossy || isNear(x.Loss, y.Loss) && isNear(x.DelaySeconds, y.DelaySeconds)) &&
+		(!a.CutsOff() || x.IsSilent == y.IsSilent)
 }
 
 func isOfNodes(c *finding.Candidate) bool {

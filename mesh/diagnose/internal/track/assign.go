@@ -12,7 +12,7 @@ import (
 )
 
 // assign gives each open incident the candidates with its diagnosis, and returns those that are neither one of these
-// nor a part of an incident. The candidates of one round are different faults, unless they are alike and so make a group.
+// nor a part of an incident. The candidates of one round are different faults, unless they are alike enough to group.
 func (t *Tracker) assign(r *Round) (others []*finding.Candidate) {
 	for _, in := range t.incidents { // a round that has panicked leaves them behind
 		in.members, in.claims, in.hasJoined = nil, nil, false
@@ -74,12 +74,19 @@ func (r *Round) isPart(c *finding.Candidate, l link) bool {
 	if len(l.members) > 0 {
 		return l.relation == same && whole.hasMember(c) && (!hasOwnCause || l.members[0].IsTesting)
 	}
-	f := footprintOf(c)
-	isSmaller := l.footprint().Includes(f) && !f.Includes(l.footprint())
-	if c.Class != locate.Unreachable || whole.Class != c.Class || hasOwnCause || !isSmaller {
+	if hasOwnCause || !l.isSmallerOutage(c) {
 		return false
 	}
 	return r.observe(whole) == Failing && (whole.Accepted == nil || !r.dividesGroupOf(whole))
+}
+
+// isSmallerOutage reports whether a candidate is the outage of an incident at only some of its nodes. An incident about
+// all nodes has no parts, since its text would be untrue of those that are cleared.
+func (in *incident) isSmallerOutage(c *finding.Candidate) bool {
+	own, f := in.footprint(), footprintOf(c)
+	areOutages := c.Class == locate.Unreachable && in.alert.Class == c.Class
+	hasAllKinds := c.CutsOff() || f.IncludesKindsOf(own)
+	return areOutages && hasAllKinds && len(own.Nodes) > 0 && own.Includes(f) && !f.Includes(own)
 }
 
 // hasMember reports whether a candidate is about one of the several nodes of a finding.

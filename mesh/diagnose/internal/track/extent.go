@@ -17,7 +17,7 @@ func (a *alert) followExtent(c *finding.Candidate, now time.Time) {
 		a.leastLoss = c.Extent.Loss
 	}
 	hasGrown := a.larger.Observe(isLarger, now, debounce.Medium) >= growthHold
-	hasShrunk := a.smaller.Observe(isSmaller, now, debounce.Fast) >= TextHold
+	hasShrunk := a.smaller.Observe(isSmaller && !a.isStopped(now), now, debounce.Fast) >= TextHold
 	if hasGrown || hasShrunk {
 		a.Extent = c.Extent
 		a.Extent.Loss = min(c.Extent.Loss, a.leastLoss)

@@ -150,7 +150,7 @@ func (in *incident) publish(now time.Time) Alert {
 	a := in.alert
 	out := Alert{
 		Candidate: a.Candidate, ID: in.id, PublishedKey: in.key, MergedInto: in.mergedInto, AlertLabels: in.labels,
-		Text: a.text, IsSettled: a.agreed.Equal(now) && !a.isAwaiting,
+		Text: a.text, IsSettled: a.agreed.Equal(now) && !a.isAwaiting, HasCandidate: a.seen.Equal(now),
 	}
 	out.Since = in.since
 	out.Proof = a.textProof // the title says "probably" or not, and the claim's grade must agree

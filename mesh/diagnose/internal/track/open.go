@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -36,10 +37,18 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), t.awaitsIncident(a, l):
 	case t.isDoubtful(a, l, r):
 		a.restartWait(t.now)
+	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
+		t.fire(a, c, link{}) // the incident must not lose sight of its own nodes
 	default:
 		t.fire(a, c, l)
 	}
 	a.dropView()
+}
+
+// hasLeft reports whether the fault of an incident is gone from its nodes, or these make room for a candidate's.
+func (t *Tracker) hasLeft(in *incident, c *finding.Candidate, r *Round) bool {
+	outcome := r.observe(in.alert)
+	return outcome >= Recovering || outcome == Vacant || t.heirsOf(in, c) != nil
 }
 
 // follow records a further candidate of a pending alert.
@@ -137,15 +146,24 @@ func (t *Tracker) isDoubtful(a *alert, l link, r *Round) bool {
 	switch {
 	case l.relation == unrelated, l.relation == spread:
 		return false
+	case l.overlap == account.Touching && !r.Standings.AreRestarting(l.footprint().Peers):
+		return false // the other nodes on its own side of the split are its witnesses
 	case l.relation >= successor && len(l.members) == 0:
 		return l.alert.awaitsRestart(&a.Candidate, t.now) || r.isPauseOf(l.alert, &a.Candidate)
 	}
 	// An accepted split that is observed accounts for its own paths, so these are others.
 	isAccounted := l.alert.Accepted != nil && len(l.members) > 0 && len(l.alert.Location.Groups) > 1
-	mayHaveItsPaths := a.Class == l.alert.Class && a.Class != locate.Fine && a.Proof != causes.Shown &&
-		l.footprint().IncludesKindsOf(footprintOf(&a.Candidate))
-	return mayHaveItsPaths && !isAccounted && l.alert.isStopped(t.now) && !l.alert.isExceededBy(&a.Candidate) &&
-		t.now.Sub(a.began) < maxRestart
+	return l.mayHavePathsOf(&a.Candidate) && !isAccounted && l.alert.isStopped(t.now) &&
+		!l.alert.isExceededBy(&a.Candidate) && t.now.Sub(a.began) < maxRestart
+}
+
+// mayHavePathsOf reports whether the incident's fault would account for a candidate that has no proof of its own.
+func (in *incident) mayHavePathsOf(c *finding.Candidate) bool {
+	own, f := in.footprint(), footprintOf(c)
+	if c.Class == locate.Fine || c.Proof == causes.Shown {
+		return false
+	}
+	return c.Class == in.alert.Class && own.IncludesKindsOf(f) || c.Class > in.alert.Class && own.Includes(f)
 }
 
 // fire lets an alert that has lasted join, continue or succeed the incident that it is linked to, or open one.
@@ -153,6 +171,7 @@ func (t *Tracker) fire(a *alert, c *finding.Candidate, l link) {
 	delete(t.pending, c.Key)
 	if l.relation >= spread && l.relation != successor && len(l.members) > 0 && l.takes(c) {
 		l.members, l.grown, l.hasJoined = append(l.members, c), t.now, true
+		l.count, l.first = 1, l.latest // the further node's fault has not occurred before
 		return
 	}
 	a.begin(t.now)

@@ -192,13 +192,14 @@ func covers(wide, narrow *finding.Candidate, outer, inner *account.Footprint) bo
 // isFurtherOutage reports whether a node is lost that had a lesser fault, or has a fault of its network on its return.
 // Whoever has silenced the one has not heard of the other.
 func isFurtherOutage(was, is *finding.Candidate, old, now *account.Footprint) bool {
-	if !finding.Subset(old.Nodes, now.Nodes) || len(old.Nodes) == 0 || len(now.Nodes) > len(old.Nodes) {
+	if len(now.Nodes) == 0 || !finding.Subset(now.Nodes, old.Nodes) {
 		return false
 	}
-	if was.Kind == causes.NodeDown {
+	if was.Kind == causes.NodeDown || was.CutsOff() && was.Extent.IsSilent {
 		return is.Class == locate.Unreachable && !is.IsSilence()
 	}
-	return is.CutsOff() && !was.CutsOff() && (is.Extent.IsSilent || !old.IncludesKindsOf(now))
+	isLost := is.CutsOff() && !was.CutsOff() && (is.Extent.IsSilent || !old.IncludesKindsOf(now))
+	return isLost && len(now.Nodes) == len(old.Nodes)
 }
 
 // hasEndedBefore reports whether a candidate has another diagnosis, and its paths began to fail after the finding's was

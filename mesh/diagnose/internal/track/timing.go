@@ -92,7 +92,9 @@ func rivalWait(a *alert, c *finding.Candidate) time.Duration {
 		}
 	}
 	isWider := a.Kind == c.Kind && a.Cause == c.Cause && !finding.Subset(c.Nodes, a.Nodes)
-	if a.isExceededBy(c) || isWider { // an escalation waits no longer than a new finding would
+	// An escalation waits no longer than a new finding would, unless it lacks the cause of the node's silence.
+	losesCause := a.CutsOff() && c.Proof < a.Proof
+	if a.isExceededBy(c) && !losesCause || isWider {
 		return min(wait, max(c.For, settling))
 	}
 	return wait

@@ -71,7 +71,9 @@ type alert struct {
 }
 
 // dropView keeps an alert from holding the round's view in memory.
-func (a *alert) dropView() { a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil }
+func (a *alert) dropView() {
+	a.Message, a.Claims, a.AllResults, a.Suspect, a.Members = nil, nil, nil, nil, nil
+}
 
 // isStopped reports whether the clock of a finding stands still at a time, because the processes that observe it
 // restart or have just done so. What they report then may change it only for the worse.
@@ -144,6 +146,8 @@ type Alert struct {
 	Change Change
 	// IsSettled is set if the last round has confirmed it, and no observation that may change it is on its way.
 	IsSettled bool
+	// HasCandidate is set if a candidate of the last round has stood for it.
+	HasCandidate bool
 }
 
 // Begin starts a round.
