@@ -79,9 +79,10 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 		explains := func(key finding.Key) bool { return r.Explained[key] != key && t.byKey[r.Explained[key]] == by }
 		explainsNode := func(node inhibit.Source) bool { return explains(node.Key) }
 		isExplained := explains(a.Key) || slices.ContainsFunc(in.nodes, explainsNode)
-		beganTogether := by.alert.began.Sub(in.opened) < spreading
+		// A wider fault that comes later only hides this one, which may outlast it.
+		isNoLater := by.alert.began.Sub(in.opened) < spreading
 		covered := isExplained || covers(c, &a.Candidate, by.footprint(), in.footprint())
-		if t.relate(in, c, by.footprint()).relation < stage && !(covered && beganTogether) {
+		if t.relate(in, c, by.footprint()).relation < stage && !(covered && isNoLater) {
 			continue
 		}
 		if found == nil || covered && !isCovered {

@@ -50,7 +50,8 @@ const (
 	beside
 	// spread is its fault at a further node.
 	spread
-	// successor is another fault that takes its place: it began after this one had ended, or has killed its node.
+	// successor is another fault that takes its place: it began after this one had ended, or is the loss of a node
+	// of which only an agent was missing.
 	successor
 	// stage is another diagnosis of its fault.
 	stage
@@ -82,7 +83,8 @@ func (t *Tracker) closest(c *finding.Candidate, among func(*incident) bool) (bes
 	return best
 }
 
-// relate is the one place that decides whether two faults are the same. f is the candidate's footprint.
+// relate says what a candidate is to an incident. Every other comparison of two faults builds on it or on its
+// helpers. f is the candidate's footprint.
 func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprint) link {
 	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}

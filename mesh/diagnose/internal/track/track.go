@@ -76,7 +76,8 @@ func (a *alert) dropView() {
 }
 
 // isStopped reports whether the clock of a finding stands still at a time, because the processes that observe it
-// restart or have just done so. What they report then may change it only for the worse.
+// restart or have just done so. Its diagnosis then changes only for the worse, and good results end it only if new
+// agents cannot give them during the fault.
 func (a *alert) isStopped(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
 
 // Tracker holds the incidents. The zero value is empty. It is not safe for concurrent use.
