@@ -45,7 +45,13 @@ func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 		w := newWorld(t, n, nil).start()
 		w.inject(first.fault, second.fault)
 		first.others, second.others = second.nodes, first.nodes
-		wrong := w.check(w.run(18*time.Second), first, second)
+		found := w.run(18 * time.Second)
+		wrong := w.check(found, first, second)
+		if first.kind == second.kind && first.cause == second.cause && len(found) == 1 { // one fault of two nodes
+			both := first
+			both.nodes = slices.Concat(first.nodes, second.nodes)
+			wrong = w.check(found, both)
+		}
 		switch why, isKnown := knownWrongPairs[seed]; {
 		case len(wrong) > 0 && !isKnown:
 			t.Errorf("seed %d, %d nodes: %s %v + %s %v\n   %s", seed, n, first.name, w.namesOf(first.nodes),

@@ -32,7 +32,7 @@ func TestVotes_NameFaultsWithRealAgents(t *testing.T) {
 	}
 	split := func(p *Packet) Verdict { return Verdict{Drop: !p.Row && ZoneSplit(1)(p).Drop} }
 	tracker := diagnose.NewTracker()
-	for _, tt := range []struct {
+	for i, tt := range []struct {
 		name   string
 		fault  Fault
 		want   string
@@ -57,7 +57,11 @@ func TestVotes_NameFaultsWithRealAgents(t *testing.T) {
 		if t.Logf("%s: named after %v, closed after %v", tt.name, found, gone); !isGone {
 			t.Fatalf("%s: still open", tt.name)
 		}
-		if _, isBack := f.until(8*time.Second, 1); isBack {
+		quiet := 8 * time.Second
+		if i == 2 { // further faults would make a series, whose findings are held for a minute
+			quiet = 95 * time.Second
+		}
+		if _, isBack := f.until(quiet, 1); isBack {
 			t.Fatalf("%s: named again", tt.name)
 		}
 	}

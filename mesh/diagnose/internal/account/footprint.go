@@ -90,15 +90,3 @@ func (f *Footprint) includesPlaceOf(o *Footprint) bool {
 	}
 	return o.IsPair || finding.Subset(o.Nodes, f.Nodes)
 }
-
-// Has reports whether a failure lies in the footprint.
-func (f *Footprint) Has(failure *Failure) bool {
-	isAt := func(node string) bool { return len(f.Nodes) == 0 || slices.Contains(f.Nodes, node) }
-	switch failure.Sort {
-	case Paths:
-		return f.HasPaths && (isAt(failure.Node) || isAt(failure.Target))
-	case Agents:
-		return f.HasAgents && isAt(failure.Node)
-	}
-	return slices.Contains(f.Results, failure.Topic)
-}

@@ -45,7 +45,7 @@ func sampleOf(members []*finding.Candidate) (sample []finding.Candidate) {
 // textOfGroup returns the message of a fault that many nodes have.
 func textOfGroup(sample []finding.Candidate, nodes []string) message.Text {
 	text := sample[0].Message()
-	text.Title += " (+" + plural.Count(len(nodes)-1, "node") + ")"
+	text.Title += " (+" + plural.Count(len(nodes)-max(len(sample[0].Nodes), 1), "node") + ")"
 	text.Detail = message.Join(fmt.Sprintf("%d nodes have the same fault (%s); the evidence is that of one.",
 		len(nodes), causes.EnumerateNodes(nodes)), text.Detail)
 

@@ -88,7 +88,7 @@ func (t *Tracker) closest(c *finding.Candidate, among func(*incident) bool) (bes
 func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprint) link {
 	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}
-	isKnown := t.byKey[c.Key] == in || c.Key == in.alert.Key
+	isKnown := (t.byKey[c.Key] == in || c.Key == in.alert.Key) && !haveOtherEffects(&in.alert.Candidate, c)
 	switch {
 	case isKnown && !f.HasPaths: // its key names what fails, wherever that is
 		l.relation, l.overlap = same, 1
@@ -113,7 +113,8 @@ func (t *Tracker) mayReach(in *incident, c *finding.Candidate) bool {
 // stood for the incident.
 func (t *Tracker) relateOverlapping(in *incident, c *finding.Candidate, f *account.Footprint, isKnown bool) relation {
 	a, own := in.alert, in.footprint()
-	isYoung := t.now.Sub(in.opened) < spreading
+	// It stays young while another diagnosis waits to replace its own.
+	isYoung := a.confirmed.Sub(in.opened) < spreading && t.now.Sub(in.opened) < spreading+recovery
 	switch {
 	case !isYoung && isFurtherOutage(&a.Candidate, c, own, f):
 		if a.IsSilence() && c.CutsOff() { // nothing is left to say of an agent
@@ -172,6 +173,12 @@ func losesSmallPackets(c *finding.Candidate) bool {
 	return isLoss || c.Class == locate.Unreachable
 }
 
+// haveOtherEffects tells a loss from a delay. Both degrade paths, and the diagnosis gives one key to either.
+func haveOtherEffects(a, b *finding.Candidate) bool {
+	return a.Class == locate.Lossy && b.Class == locate.Lossy &&
+		(a.Kind == causes.HighLatency) != (b.Kind == causes.HighLatency)
+}
+
 // shareFilter reports whether counters show that both are dropped on forwarding. Such a filter stops new flows first,
 // and the older ones as they end. An accepted filter is never the same as one that is not accepted.
 func shareFilter(was, is *finding.Candidate) bool {
@@ -187,7 +194,7 @@ func isEarlyLook(was, is *finding.Candidate, old, now *account.Footprint) bool {
 
 // covers reports whether one diagnosis accounts for all that fails under another.
 func covers(wide, narrow *finding.Candidate, outer, inner *account.Footprint) bool {
-	isClear := !wide.IsPartial && wide.Kind != causes.Unexplained
+	isClear := !wide.IsPartial && wide.Kind != causes.Unexplained && !haveOtherEffects(wide, narrow)
 	return isClear && wide.Class <= narrow.Class && outer.Includes(inner) && inhibit.MayHide(wide, narrow)
 }
 
