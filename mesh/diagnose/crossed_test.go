@@ -35,8 +35,10 @@ func crossings() (list []crossing) {
 func TestCrossedFaults_AreBothNamed(t *testing.T) {
 	t.Parallel()
 	const sample = 37 // shares no factor with the numbers of variants and mild faults
+	// With this seed, the agents of one node take their first lost queries for an outage.
+	const lossInARow = 190
 	for _, c := range crossings() {
-		if sweep.Enabled || long.Enabled && c.seed%sample == 0 || c.seed%(5*sample) == 0 {
+		if sweep.Enabled || long.Enabled && c.seed%sample == 0 || c.seed%(5*sample) == 0 || c.seed == lossInARow {
 			t.Run(fmt.Sprintf("seed %d %s and %s", c.seed, c.mild.name, c.serious.name), func(t *testing.T) {
 				t.Parallel()
 				playLossy(t, c.seed, func(w *world) { w.asked, w.nodePort = crossedTargets, testNodePort }, c.play)

@@ -33,6 +33,8 @@ type Series struct {
 	// obscured is when another fault last accounted for all its losses.
 	obscured float64
 	sent     [windows]uint16
+	// failed counts the losses outside of an outage, also those that the agent does not call sporadic.
+	failed [windows]uint16
 	// round is the last one in which it had a sample, and explained the share that other faults then accounted for.
 	round     uint32
 	explained float32
@@ -86,6 +88,7 @@ func (s *Service) Update(in *Input) {
 		sample := &in.Samples[i]
 		for _, w := range restarted {
 			sample.sent[w] = 0
+			sample.failed[w] = 0
 		}
 		added := sample.read(s.round)
 		explained := sample.Explained + float32(s.follow(in, sample, added))
@@ -95,6 +98,7 @@ func (s *Service) Update(in *Input) {
 		// The losses of a fault that has ended must not open another one.
 		if isRollout || explained >= 1 || explained < sample.explained/2 {
 			sample.losses, sample.explained = nil, 0
+			clear(sample.failed[:])
 		}
 		sample.explained = max(sample.explained, explained)
 	}
@@ -156,6 +160,9 @@ func (s *Sample) read(round uint32) (added probe.ServiceCounts) {
 	}
 	for w := range s.sent {
 		s.sent[w] += uint16(added.Sent)
+		if !s.IsDown {
+			s.failed[w] += uint16(added.Lost)
+		}
 	}
 	if added.Sporadic > 0 {
 		s.addLosses(added, span)

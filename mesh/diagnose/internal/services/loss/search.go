@@ -94,7 +94,8 @@ func (s *Service) judge(sel *selection, window int) *Fault {
 	return f
 }
 
-// elsewhere returns the share of the same requests that the other nodes lose.
+// elsewhere returns the share of the same requests that the other nodes lose. It counts more than sporadic losses,
+// since agents take the first few in a row for an outage, and their node would look spared.
 func (s *Service) elsewhere(sel *selection, window int) float64 {
 	var others tally
 	anywhere := sel.place
@@ -102,7 +103,7 @@ func (s *Service) elsewhere(sel *selection, window int) float64 {
 	for _, c := range s.appendCells(nil, sel.Input, window, 0) {
 		sample := &sel.Samples[c.sample]
 		if anywhere.covers(sel.Input, sample) && !sel.place.covers(sel.Input, sample) {
-			others = others.plus(tally{float64(c.sent), float64(c.lost)})
+			others = others.plus(tally{float64(c.sent), float64(max(c.lost, sample.failed[window]))})
 		}
 	}
 	return others.share()
