@@ -32,11 +32,12 @@ func TestAccepted_NoOutageLeavesTheVerdictOK(t *testing.T) {
 	const sample = 211 // a prime above the number of other faults
 	others := slices.Concat(pathFaultsAt(clientNode, true), requestFaults(), pathFaultsAt(dnsNode, false))
 	missing := slices.DeleteFunc(causes.Kinds(), func(k causes.Kind) bool { return slices.Contains(uncrossedKinds, k) })
-	for i, f := range slices.Concat(pathFaultsAt(clientNode, true), requestFaults(), provenFaults()) {
+	faults := slices.Concat(pathFaultsAt(clientNode, true), requestFaults(), provenFaults(), []placedFault{lateDNS})
+	for i, f := range faults {
 		known := knownFault{placedFault: f}
 		known.play(t, 0, func(w *lossyWorld) { known.hasChance = w.reportSteadyResults() })
 		known.play(t, 0, known.printEntries)
-		if sweep.Enabled || i%8 == 0 {
+		if sweep.Enabled || i%8 == 0 || furtherOutages[f.name] != "" {
 			t.Run("alone "+known.name, func(t *testing.T) {
 				t.Parallel()
 				known.play(t, 0, known.staysAccepted)
@@ -143,8 +144,20 @@ func (k *knownFault) printEntries(w *lossyWorld) {
 	w.t.Errorf("%s is not accepted by %+v", k.name, k.entries)
 }
 
-// staysAccepted wants the account to leave nothing of the fault over.
+// furtherOutages has what is left over of the fixtures that break more than their finding is about.
+var furtherOutages = map[string]string{
+	// No query over UDP is answered in time, and an entry for slow answers accepts no lost request.
+	"DNS is slow": "Requests to dns fail on 5 nodes.",
+	// The pod agent still reaches its node, whose agent would relay its reports.
+	"forwarding of a node, pod agent unheard [2]": "Results of agents are missing on node3.",
+}
+
+// staysAccepted wants the account to leave nothing of the fault over, apart from a further outage.
 func (k *knownFault) staysAccepted(w *lossyWorld) {
+	if want := furtherOutages[k.name]; want != "" {
+		k.alertsFor(w, want)
+		return
+	}
 	for round := range 120 {
 		open, _ := w.judge()
 		left := w.tracker.Acceptance().Leftover
@@ -152,6 +165,18 @@ func (k *knownFault) staysAccepted(w *lossyWorld) {
 		if round > 60 && (left.State >= probe.Degraded || slices.ContainsFunc(open, isUnexplained)) {
 			w.t.Fatalf("round %d: %s\nentries: %+v", round, left.Summary, k.entries)
 		}
+	}
+}
+
+// alertsFor wants the fault's own finding to be accepted, and one for a leftover to alert beside it.
+func (k *knownFault) alertsFor(w *lossyWorld, leftover string) {
+	open, hasSettled := w.settles(30, func(open []Finding, _ probe.State) bool {
+		return slices.ContainsFunc(open, func(f Finding) bool { return f.Accepted != nil }) &&
+			slices.ContainsFunc(open, func(f Finding) bool { return f.Counts() && f.Kind == causes.Unexplained }) &&
+			strings.HasPrefix(w.tracker.Acceptance().Leftover.Summary, leftover)
+	})
+	if !hasSettled {
+		w.t.Errorf("found %q, want an alert for %q\nentries: %+v", sentences("", open), leftover, k.entries)
 	}
 }
 

@@ -67,6 +67,13 @@ func requestFaults() (list []placedFault) {
 	return list
 }
 
+// lateDNS answers every query, late but in time.
+var lateDNS = placedFault{name: "DNS answers late", begin: func(w *lossyWorld) {
+	w.addAnswers(who(everybody).gets("^dns", 1, func(service.Target) service.Result {
+		return service.Result{State: probe.Degraded, Code: probe.CodeSlow, RTT: 700 * time.Millisecond}
+	}))
+}}
+
 func deniesCanary(w *lossyWorld) {
 	c := &mesh.Canary{UID: "1", Node: "node1", Service: netip.MustParseAddrPort("10.96.0.9:8095"),
 		Addr: netip.MustParseAddrPort("10.244.1.11:8095"), Policy: mesh.PolicyEnforced, PolicyPort: 8096}

@@ -114,6 +114,33 @@ func TestLeftover_AnAcceptedOutageExcusesNoSilence(t *testing.T) {
 	w.wantAlertAfter(3*time.Minute, "silent agents")
 }
 
+func TestLeftover_DetachedPodsExcuseOnlyTheSilenceThatTheyCause(t *testing.T) {
+	pod, host := place{2, mesh.Pod}, place{2, mesh.Host}
+	detached := func(from, to place) (effect, bool) { return dies(true, true), from == pod || to == pod }
+	for name, tt := range map[string]struct{ first, later []place }{
+		"nothing else":    {[]place{pod}, nil},
+		"the host agent":  {[]place{pod}, []place{host}},
+		"a later silence": {nil, []place{pod}},
+	} {
+		w := newWorld(t, 5, nil).start()
+		w.inject(fault{path: detached, silent: func(at place) bool { return slices.Contains(tt.first, at) }})
+		w.tracker.Accept(w.follow(time.Minute)[0].Entries(w.n))
+		open := w.follow(3 * time.Minute)
+		if len(open) != 1 || open[0].Kind != causes.PodAttachmentBroken || open[0].Counts() {
+			t.Fatalf("%s: found %q, want only the accepted finding", name, sentences("", open))
+		}
+		w.matrix.SetAcceptance(w.tracker.Acceptance())
+		if state := w.matrix.View(w.now).State(); state != probe.OK {
+			t.Errorf("%s: the state is %v", name, state)
+		}
+		if tt.later != nil {
+			isSilent := func(at place) bool { return slices.Contains(tt.later, at) }
+			w.faults = append(w.faults, fault{silent: isSilent, began: w.now})
+			w.wantAlertAfter(3*time.Minute, name)
+		}
+	}
+}
+
 func TestLeftover_AnAcceptedSelfCheckExcusesNoOutage(t *testing.T) {
 	closedPorts := fault{path: func(from, to place) (effect, bool) {
 		return effect{fails: notPing, forth: true}, to.node == 2 && from.node != 2

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
@@ -59,6 +60,7 @@ func (c *cover) addAbsentNode(node string) {
 
 func (c *cover) addFinding(f *finding.Candidate) {
 	c.addPaths(f)
+	c.addDetachedAgents(f)
 	if !f.IsSilence() {
 		return
 	}
@@ -70,6 +72,25 @@ func (c *cover) addFinding(f *finding.Candidate) {
 			if isNamed && !isReporting(c.view, i) {
 				c.silent[key] = true
 			}
+		}
+	}
+}
+
+// addDetachedAgents adds the pod agents that a fault cuts off even from their node, which is their last relay. If one
+// has gone on reporting during the fault, its silence has another cause.
+func (c *cover) addDetachedAgents(f *finding.Candidate) {
+	const onset = 30 * time.Second
+	if f.Kind != causes.PodAttachmentBroken || f.IsOneFamily || !f.Extent.Paths.Includes(accept.Local) {
+		return
+	}
+	for _, node := range f.Location.Nodes {
+		key := mesh.Key{Node: node, Network: mesh.Pod}
+		i, isKnown := c.view.Find(key)
+		if !isKnown || isReporting(c.view, i) {
+			continue
+		}
+		if _, last := c.view.Reported(i); last.Before(f.Since.Add(onset)) {
+			c.silent[key] = true
 		}
 	}
 }
