@@ -11,7 +11,8 @@ import (
 
 // closure says which paths of a node carry no connections.
 type closure struct {
-	// closed are the kinds of which nearly no path connects, and filtered those of them behind a stateful filter.
+	// closed are the kinds of which nearly no path connects or several are dead, as in a split. filtered are those of
+	// them behind a stateful filter.
 	closed, filtered [Ways]Kinds
 }
 
@@ -37,10 +38,13 @@ func (f *flowCounts) add(v *vote) {
 
 // closureOf wants lost UDP flows as well. Where only TCP is blocked, a dead path is a second and worse fault.
 func closureOf(counts *[mesh.PathKinds][Ways]flowCounts) (c closure) {
-	const leastPaths, leastAlive = 2, 3
+	const leastPaths, leastAlive, leastOfSplit = 2, 3, 3
 	var sum flowCounts
 	for k := range counts {
 		for w, f := range counts[k] {
+			if f.dead >= leastOfSplit {
+				c.closed[w] |= 1 << k
+			}
 			if !(share{f.dead + f.alive, f.known}).isNearlyAll() {
 				continue
 			}
@@ -84,7 +88,7 @@ func (p *PathStats) findStatefulFilters() {
 }
 
 // behindFilter returns TCPOnly for a dead path between nodes a and b if a stateful filter at one end explains it, and
-// otherwise the given symptoms. An end that connects with no other node either may have a fault of its own.
+// otherwise the given symptoms. An end that misses other nodes too may have a fault of its own.
 func (p *PathStats) behindFilter(s Symptoms, a, b int32, k mesh.PathKind) Symptoms {
 	if p.closures == nil || !s.Has(Unreachable) || a == b {
 		return s
