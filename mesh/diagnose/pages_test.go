@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -309,4 +310,19 @@ func TestPages_AnUpgradePagesNobody(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestPages_RestartsDuringANamedFaultAddUpToNothing(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: startProbingServices(t, 3)}
+	p.add(who(everybody).fails("dns", probe.CodeRefused, ""))
+	p.pass(60)
+	for run := range 6 {
+		for at := range maps.Clone(p.agents) {
+			p.leave(at)
+			p.come(at, run+1)
+		}
+		p.pass(40)
+	}
+	p.want(1, 1)
 }

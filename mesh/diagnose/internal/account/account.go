@@ -159,14 +159,20 @@ type sighting struct {
 
 func (s *sighting) lacksFinding() bool { return s.naming >= NewlyNamed }
 
-// add keeps, of an agent's failures in a topic, those that are furthest from an alert.
-func (r *round) add(agent int, f Failure) {
+func (r *round) add(agent int, f Failure) { r.keep(r.sightingOf(agent, f)) }
+
+func (r *round) sightingOf(agent int, f Failure) sighting {
 	f.Node = r.View.Agent(agent).Node
 	f.Network = r.View.Agent(agent).Network
-	next := sighting{f, Excused}
-	if f.IsTotal || !f.isStarved {
-		next.naming = r.Naming(&f)
+	if f.isStarved && !f.IsTotal {
+		return sighting{f, Excused}
 	}
+	return sighting{f, r.Naming(&f)}
+}
+
+// keep holds, of an agent's failures in a topic, those that are furthest from an alert.
+func (r *round) keep(next sighting) {
+	f := next.Failure
 	s := subject{f.Topic, f.Agent()}
 	switch old, isKnown := r.found[s]; {
 	case !isKnown, next.naming > old.naming:

@@ -42,7 +42,12 @@ func (r *round) addObserved(f Failure, from, to int) {
 	for _, agent := range [...]int{from, to} {
 		switch {
 		case r.Standings.Agents[agent].Has(standing.New):
-			r.addMissing(agent, "has just started, and probes fail")
+			const detail = "has just started, and probes fail"
+			missing := r.sightingOf(agent, Failure{Topic: Topic{Sort: Agents}, Detail: detail})
+			if r.sightingOf(from, f).naming == Named { // a fault that has alerted fails new agents too
+				missing.naming = min(missing.naming, Excused)
+			}
+			r.keep(missing)
 			return
 		case r.isStarved(agent):
 			const detail = "has failed its self-check, and probes fail"
