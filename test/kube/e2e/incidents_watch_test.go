@@ -122,6 +122,7 @@ type webhook struct {
 
 type webhookEvent struct {
 	Event   string
+	Key     string
 	Finding diagnose.Finding
 	id      string
 	at      time.Time

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"os/exec"
@@ -50,6 +51,7 @@ func TestIncidents_OutliveAnUpgrade(t *testing.T) {
 	defer hook.wantOneIncident(t, began, id)
 	time.Sleep(afterDisruption)
 	before := w.finding(t, id)
+	before.Key = hook.since(began)[0].Key // 2.3.0 has it only in alerts and events
 
 	upgrade := func(t *testing.T, w *world) { install(t, w.chart()) }
 	rollback := func(t *testing.T, w *world) { w.helm(t, "rollback", "netchecker") }
@@ -61,7 +63,8 @@ func TestIncidents_OutliveAnUpgrade(t *testing.T) {
 			time.Sleep(afterDisruption)
 			w.awaitObserved(t)
 			f := w.finding(t, id)
-			if f.Key != before.Key || f.AlertLabels() != before.AlertLabels() || !f.Since.Equal(before.Since) {
+			if cmp.Or(f.Key, before.Key) != before.Key ||
+				f.AlertLabels() != before.AlertLabels() || !f.Since.Equal(before.Since) {
 				t.Errorf("the alert %s %v since %v has become %s %v since %v",
 					before.Key, before.AlertLabels(), before.Since, f.Key, f.AlertLabels(), f.Since)
 			}
