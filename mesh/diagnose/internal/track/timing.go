@@ -1,10 +1,12 @@
 package track
 
 import (
+	"slices"
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
 )
 
 // The waits do not depend on the size of the mesh. They are measured between observations, which a large mesh makes
@@ -65,6 +67,8 @@ var rivalWaits = []struct {
 	wait    time.Duration
 	applies func(a *alert, c *finding.Candidate) bool
 }{
+	// A large mesh places the last nodes of a split later than the others.
+	{0, (*alert).isCompletedBy},
 	// The network of a node or an agent that was down comes up part by part.
 	{booting, func(a *alert, c *finding.Candidate) bool {
 		return a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof)
@@ -98,4 +102,14 @@ func rivalWait(a *alert, c *finding.Candidate) time.Duration {
 		return min(wait, max(c.For, settling))
 	}
 	return wait
+}
+
+// isCompletedBy reports whether a candidate is the same split with further nodes on its sides.
+func (a *alert) isCompletedBy(c *finding.Candidate) bool {
+	old, groups := a.Location.Groups, c.Location.Groups
+	isKept := func(side []string) bool {
+		return slices.ContainsFunc(groups, func(group []string) bool { return finding.Subset(side, group) })
+	}
+	return c.Kind == a.Kind && c.Cause == a.Cause && len(old) > 1 && len(old) == len(groups) &&
+		locate.Count(old, isKept) == len(old) && !a.SameDiagnosis(c)
 }
