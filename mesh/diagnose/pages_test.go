@@ -326,3 +326,18 @@ func TestPages_RestartsDuringANamedFaultAddUpToNothing(t *testing.T) {
 	}
 	p.want(1, 1)
 }
+
+func TestPages_ARestoredOutageExplainsItsRequests(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: startProbingServices(t, 5)}
+	noDNS := who(func(at place) bool { return at.node == 3 }).fails("dns", probe.CodeTimeout, "")
+	p.inject(overlayCut(3), noDNS)
+	p.pass(60)
+	p.want(1, 1)
+	stored := p.storedIncidents()
+	p.tracker = NewTracker()
+	p.tracker.Restore(stored, p.now)
+	p.add(fault{unasked: func(from, to place) bool { return touches(from, to, 3) }})
+	p.pass(60)
+	p.want(1, 1)
+}

@@ -34,7 +34,7 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
 		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
 	switch {
-	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), t.awaitsIncident(a, l):
+	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), t.awaitsIncident(a, l), t.awaitsOutage(a):
 	case t.isDoubtful(a, l, r):
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
@@ -137,6 +137,19 @@ func (t *Tracker) awaitsIncident(a *alert, l link) bool {
 		proven.Cause = in.alert.Cause
 		return in.isFiring() && a.Cause != proven.Cause &&
 			t.relate(in, &proven, footprintOf(&proven)).relation == spread
+	})
+}
+
+// awaitsOutage reports whether requests fail at the nodes of an outage that restarts keep from being observed. Once it
+// is, the diagnosis tells whether it explains them.
+func (t *Tracker) awaitsOutage(a *alert) bool {
+	if len(a.Results) == 0 || len(a.Nodes) == 0 || t.now.Sub(a.began) >= maxRestart {
+		return false
+	}
+	return slices.ContainsFunc(t.firing(), func(open *alert) bool {
+		isUnobserved := len(open.incident.members) == 0 && (open.isStopped(t.now) || !open.Restored.IsZero())
+		return isUnobserved && open.Class == locate.Unreachable && open.Accepted == nil &&
+			!open.IsMilderThan(&a.Candidate) && finding.Subset(a.Nodes, open.Nodes)
 	})
 }
 
