@@ -52,6 +52,8 @@ func (in *incident) attach(a *alert) { in.alert, a.incident = a, in }
 
 func (in *incident) isFiring() bool { return in.alert.state == firing }
 
+func (in *incident) isObserved(now time.Time) bool { return in.isFiring() && in.alert.seen.Equal(now) }
+
 func (in *incident) footprint() *account.Footprint {
 	if in.alert.footprint == nil {
 		in.alert.footprint = footprintOf(&in.alert.Candidate)

@@ -88,7 +88,7 @@ func (t *Tracker) closest(c *finding.Candidate, among func(*incident) bool) (bes
 func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprint) link {
 	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}
-	isKnown := (t.byKey[c.Key] == in || c.Key == in.alert.Key) && !haveOtherEffects(&in.alert.Candidate, c)
+	isKnown := t.byKey[c.Key] == in || c.Key == in.alert.Key
 	switch {
 	case isKnown && !f.HasPaths: // its key names what fails, wherever that is
 		l.relation, l.overlap = same, 1
@@ -173,7 +173,8 @@ func losesSmallPackets(c *finding.Candidate) bool {
 	return isLoss || c.Class == locate.Unreachable
 }
 
-// haveOtherEffects tells a loss from a delay. Both degrade paths, and the diagnosis gives one key to either.
+// haveOtherEffects tells a loss from a delay. Both degrade paths, and the diagnosis gives one key to either, so
+// the finding of one must not stand in for that of the other.
 func haveOtherEffects(a, b *finding.Candidate) bool {
 	return a.Class == locate.Lossy && b.Class == locate.Lossy &&
 		(a.Kind == causes.HighLatency) != (b.Kind == causes.HighLatency)
@@ -194,7 +195,7 @@ func isEarlyLook(was, is *finding.Candidate, old, now *account.Footprint) bool {
 
 // covers reports whether one diagnosis accounts for all that fails under another.
 func covers(wide, narrow *finding.Candidate, outer, inner *account.Footprint) bool {
-	isClear := !wide.IsPartial && wide.Kind != causes.Unexplained && !haveOtherEffects(wide, narrow)
+	isClear := !wide.IsPartial && wide.Kind != causes.Unexplained
 	return isClear && wide.Class <= narrow.Class && outer.Includes(inner) && inhibit.MayHide(wide, narrow)
 }
 
