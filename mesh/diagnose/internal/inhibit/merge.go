@@ -287,7 +287,7 @@ func MayGroup(a, b *finding.Candidate) bool {
 	if a.Class == locate.Fine && !haveSameResults(a, b) {
 		return false
 	}
-	return isOfNodes(a) && isOfNodes(b) && symptomOf(a) == symptomOf(b) && a.Cause == b.Cause &&
+	return canJoin(a) && canJoin(b) && symptomOf(a) == symptomOf(b) && a.Cause == b.Cause &&
 		a.IsOneFamily == b.IsOneFamily && (!a.IsOneFamily || a.Family == b.Family) && haveSimilarExtents(a, b)
 }
 
@@ -304,7 +304,8 @@ func haveSimilarExtents(a, b *finding.Candidate) bool {
 		(!a.CutsOff() || x.IsSilent == y.IsSilent)
 }
 
-func isOfNodes(c *finding.Candidate) bool {
+// canJoin reports whether a candidate is of a sort that groups have.
+func canJoin(c *finding.Candidate) bool {
 	isSingly := c.Location.Scope == locate.ScopeNode || c.Location.Scope == locate.ScopeAgent
 	return isSingly && c.Accepted == nil && c.Kind != causes.AddressConflict && len(c.Nodes) > 0 &&
 		!c.Key.Topic.IsAboutAgents() && c.Key.Topic != finding.Leftover && c.Key.Topic != finding.LinkSpeed

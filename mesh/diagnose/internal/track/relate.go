@@ -83,8 +83,7 @@ func (t *Tracker) closest(c *finding.Candidate, among func(*incident) bool) (bes
 	return best
 }
 
-// relate says what a candidate is to an incident. Every other comparison of two faults builds on it or on its
-// helpers. f is the candidate's footprint.
+// relate says what a candidate is to an incident. f is the candidate's footprint.
 func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprint) link {
 	own := in.footprint()
 	l := link{incident: in, overlap: own.Overlap(f)}
