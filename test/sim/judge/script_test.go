@@ -23,7 +23,7 @@ var (
 	firstSeed   = flag.Uint64("first", 1, "the first seed")
 	seeds       = flag.Uint64("seeds", 0, "how many seeds to play; by default 40, and 2000 with the tag sweep")
 	hasOneFault = flag.Bool("one-fault", false, "play only the seeds with one fault")
-	isTraced    = flag.Bool("trace", false, "log each change of the verdict and of the findings")
+	isTraced    = flag.Bool("changes", false, "log each change of the verdict and of the findings")
 )
 
 func TestMain(m *testing.M) {
