@@ -25,10 +25,11 @@ type Noise struct {
 	ClosedPorts, BadChecksums float64
 }
 
-// The ports and addresses of the noise.
+// The ports and addresses of the noise. Masquerading never gives a probe's flow a port below 1024, so the rule for
+// deniedPort drops no reply to one.
 const (
 	appHost                                      = 30
-	appPort, scannedPort, deniedPort, closedPort = 9000, 5060, 9001, 9
+	appPort, scannedPort, deniedPort, closedPort = 9000, 5060, 514, 9
 	martianSource                                = "198.51.100.7"
 	noiseTick                                    = 25 * time.Millisecond
 )
