@@ -37,7 +37,7 @@ var (
 	CheckServiceRules = inspect("List the rules for the Service.", "'rules for {ruleWord}'",
 		"None, fewer than on a healthy node, or some in both iptables-legacy and nftables.")
 	CheckTranslation = listRequests("See where the unanswered requests are sent.",
-		"The second src should be a current endpoint. If it is {address|the Service address}, no rule translates them.")
+		"The second src should be a current endpoint. If it is {address|the Service address}, no rule redirects them.")
 	CheckHostMasquerading = listRequests("See which source address the unanswered requests get.",
 		"If the second dst is not unique to this node, replies miss it: set kube-proxy's clusterCIDR "+
 			"(--cluster-cidr) to the pods' range, so that it masquerades them.")
