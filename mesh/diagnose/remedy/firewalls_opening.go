@@ -77,7 +77,7 @@ func (o Opening) Advice() []Advice {
 	if len(t.Flows) == 0 {
 		return adviceOf(nil, allowTraffic, ShowFilter)
 	}
-	values := Values{"traffic": valueIf(true, t.String()), "trafficWords": valueIf(true, t.Words())}
+	values := Values{"traffic": valueIf(true, t.String()), "trafficWords": valueIf(true, t.BriefWords())}
 	return adviceOf(values, allowTraffic, inspectTraffic)
 }
 

@@ -216,3 +216,20 @@ func TestInspect_ShortensABlockList(t *testing.T) {
 		t.Errorf("got\n%s", report)
 	}
 }
+
+func TestTraffic_ManyWaysAreWordedBriefly(t *testing.T) {
+	const tcp, udp = "forward tcp/80 from 10.1.0.0/16", "forward udp/53 from 10.1.0.0/16"
+	for text, want := range map[string]string{
+		tcp + " and out tcp/80 to 10.2.0.0/16 and " + udp: "forwarded TCP 80 and UDP 53 from 10.1.0.0/16; " +
+			"outbound TCP 80 to 10.2.0.0/16",
+		tcp + " and out tcp/80 to 10.2.0.0/16 and forward tcp/80 to 10.1.0.0/16": "forwarded and outbound TCP 80 " +
+			"inside the cluster",
+		udp + " and out tcp/80 to 10.2.0.0/16 and in tcp/80 from 10.1.0.0/16": "forwarded UDP 53 from 10.1.0.0/16; " +
+			"outbound TCP 80 to 10.2.0.0/16; TCP 80 from 10.1.0.0/16",
+	} {
+		traffic, err := ParseTraffic(text)
+		if got := traffic.BriefWords(); err != nil || got != want {
+			t.Errorf("%s: got %q and %v, want %q", text, got, err, want)
+		}
+	}
+}

@@ -90,13 +90,15 @@ func (t Traffic) String() string {
 	return text
 }
 
-// groups joins neighbouring flows that take one way between the same networks.
+// groups joins the flows that take one way between the same networks.
 func (t Traffic) groups() (groups [][]Flow) {
-	for i, f := range t.Flows {
-		if i == 0 || !f.takesWayOf(t.Flows[i-1]) {
+	for _, f := range t.Flows {
+		at := slices.IndexFunc(groups, func(flows []Flow) bool { return f.takesWayOf(flows[0]) })
+		if at < 0 {
+			at = len(groups)
 			groups = append(groups, nil)
 		}
-		groups[len(groups)-1] = append(groups[len(groups)-1], f)
+		groups[at] = append(groups[at], f)
 	}
 	return groups
 }
@@ -166,14 +168,40 @@ func networkNames(networks []netip.Prefix, unknown string) (names []string) {
 func (t Traffic) Words() string {
 	var clauses []string
 	for _, flows := range t.groups() {
-		var kinds []string
-		for _, f := range flows {
-			kinds = append(kinds, f.words())
-		}
 		way := map[Hook]string{Forward: "forwarded ", Output: "outbound "}[flows[0].Hook]
-		clauses = append(clauses, way+enumerate(kinds)+ends(flows[0], wordNetworks))
+		clauses = append(clauses, way+wordKinds(flows)+ends(flows[0], wordNetworks))
 	}
 	return strings.Join(clauses, "; ")
+}
+
+// BriefWords is Words for traffic between the networks of a cluster. It lists none if the same packets take many ways.
+func (t Traffic) BriefWords() string {
+	const mostWays = 2
+	groups := t.groups()
+	differs := func(flows []Flow) bool { return wordKinds(flows) != wordKinds(groups[0]) }
+	if len(groups) <= mostWays || slices.ContainsFunc(groups, differs) {
+		return t.Words()
+	}
+	return t.wordHooks() + " " + wordKinds(groups[0]) + " inside the cluster"
+}
+
+func (t Traffic) wordHooks() string {
+	var words []string
+	for _, f := range t.Flows {
+		word := map[Hook]string{Input: "inbound", Forward: "forwarded", Output: "outbound"}[f.Hook]
+		if !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+	return enumerate(words)
+}
+
+func wordKinds(flows []Flow) string {
+	var kinds []string
+	for _, f := range flows {
+		kinds = append(kinds, f.words())
+	}
+	return enumerate(kinds)
 }
 
 func (f Flow) words() string {
