@@ -341,3 +341,42 @@ func TestPages_ARestoredOutageExplainsItsRequests(t *testing.T) {
 	p.pass(60)
 	p.want(1, 1)
 }
+
+func TestPages_ASplitTakesNoFaultWithinItsSide(t *testing.T) {
+	t.Parallel()
+	split := fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), (from.node >= 8) != (to.node >= 8)
+	}}
+	pair := fault{path: func(from, to place) (effect, bool) { return dies(true, true), between(from, to, 9, 10) }}
+	pool := accept.Entry{
+		Kinds: []causes.Kind{causes.Partition}, Nodes: accept.Nodes{Names: []string{"node9", "node1?"}}, Reason: "DMZ",
+	}
+	for name, own := range map[string]fault{"tunnel": overlayCut(9), "pair": pair} {
+		for _, entries := range [][]accept.Entry{nil, {pool}} {
+			p := &pager{world: newWorld(t, 12, nil).start()}
+			p.tracker.Accept(entries)
+			p.add(split)
+			p.pass(60)
+			p.add(own)
+			p.pass(60)
+			pages := 2 - len(entries)
+			p.want(pages, 2)
+			p.add(fault{unasked: func(from, to place) bool { return touches(from, to, 9) }})
+			p.pass(90)
+			if len(p.firing) != pages {
+				t.Errorf("%s, %d entries: only %v fires while the node is not probed", name, len(entries), p.firing)
+			}
+		}
+	}
+}
+
+func TestPages_AMovingFaultOfAServicePagesTwice(t *testing.T) {
+	t.Parallel()
+	p := &pager{world: startProbingServices(t, 6)}
+	for turn := range 12 {
+		p.heal()
+		p.add(who(func(at place) bool { return at.node == turn%3 }).fails("dns", probe.CodeTimeout, ""))
+		p.pass(15)
+	}
+	p.want(2, 1)
+}

@@ -76,6 +76,9 @@ func (a *accepting) names(want string, within time.Duration) causes.Measure {
 	var said []string
 	for began := a.Now(); a.Now()-began < within; {
 		others := a.round()
+		if len(others) == 0 && len(said) > 0 {
+			a.t.Errorf("after %v: %q has closed during the fault", a.Now()-began, said)
+		}
 		for _, f := range others {
 			text, measure := statement(a.Cluster, &f)
 			if text == want && len(others) == 1 {

@@ -87,6 +87,8 @@ func (f *Footprint) includesPlaceOf(o *Footprint) bool {
 		return true
 	case len(o.Nodes) == 0, f.IsPair && !o.IsPair:
 		return false
+	case len(f.Peers) > 0 && o.IsPair:
+		return finding.Intersect(o.Nodes, f.Peers)
 	}
 	return o.IsPair || finding.Subset(o.Nodes, f.Nodes)
 }

@@ -73,7 +73,7 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 	a := in.alert
 	for _, by := range t.incidents {
 		c := &by.alert.Candidate
-		if !by.isObserved(t.now) || c.IsMilderThan(&a.Candidate) || haveOtherEffects(c, &a.Candidate) {
+		if !by.isObserved(t.now) || !mayStandIn(c, &a.Candidate) {
 			continue
 		}
 		explains := func(key finding.Key) bool { return r.Explained[key] != key && t.byKey[r.Explained[key]] == by }
@@ -90,6 +90,13 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 		}
 	}
 	return found, isCovered
+}
+
+// mayStandIn reports whether one finding tells an operator no less than another. An accepted split has its paths to
+// itself, so a finding that alerts beside it is about others.
+func mayStandIn(by, was *finding.Candidate) bool {
+	isAcceptedSplit := by.Accepted != nil && len(by.Location.Groups) > 1
+	return !by.IsMilderThan(was) && !haveOtherEffects(by, was) && (!isAcceptedSplit || was.Accepted != nil)
 }
 
 // merge makes one incident of two. The older one stays, unless it would need a new alert.

@@ -38,17 +38,21 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 	case t.isDoubtful(a, l, r):
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
-		t.fire(a, c, link{}) // the incident must not lose sight of its own nodes
+		// Results take a while to show that the fault has moved. Without them, the incident keeps its own nodes.
+		if t.now.Sub(l.alert.seen) >= spreading {
+			t.fire(a, c, link{})
+		}
 	default:
 		t.fire(a, c, l)
 	}
 	a.dropView()
 }
 
-// hasLeft reports whether the fault of an incident is gone from its nodes, or these make room for a candidate's.
+// hasLeft reports whether the fault of an incident is gone from its nodes, perhaps only for a while, or these make room
+// for a candidate's.
 func (t *Tracker) hasLeft(in *incident, c *finding.Candidate, r *Round) bool {
 	outcome := r.observe(in.alert)
-	return outcome >= Recovering || outcome == Vacant || t.heirsOf(in, c) != nil
+	return outcome >= Recovering || outcome == Vacant || r.comesAndGoes(in.alert) || t.heirsOf(in, c) != nil
 }
 
 // follow records a further candidate of a pending alert.

@@ -192,8 +192,12 @@ func isEarlyLook(was, is *finding.Candidate, old, now *account.Footprint) bool {
 	return areOutages || covers(is, was, now, old)
 }
 
-// covers reports whether one diagnosis accounts for all that fails under another.
+// covers reports whether one diagnosis accounts for all that fails under another. A split does not account for the
+// paths from a node to the others on its side, unless that side is down.
 func covers(wide, narrow *finding.Candidate, outer, inner *account.Footprint) bool {
+	if len(outer.Peers) > 0 && len(outer.Nodes) > 1 && !wide.Extent.IsSilent && IsOfNodes(narrow) {
+		return false
+	}
 	isClear := !wide.IsPartial && wide.Kind != causes.Unexplained
 	return isClear && wide.Class <= narrow.Class && outer.Includes(inner) && inhibit.MayHide(wide, narrow)
 }

@@ -130,7 +130,11 @@ func (r *Round) observe(a *alert) Outcome {
 
 // isPauseOf reports whether a candidate is only what keeps failing between the occurrences of a finding's fault.
 func (r *Round) isPauseOf(a *alert, c *finding.Candidate) bool {
-	return c.IsMilderThan(&a.Candidate) && r.ComesAndGoes != nil && r.ComesAndGoes(&a.Candidate)
+	return c.IsMilderThan(&a.Candidate) && r.comesAndGoes(a)
+}
+
+func (r *Round) comesAndGoes(a *alert) bool {
+	return r.ComesAndGoes != nil && r.ComesAndGoes(&a.Candidate)
 }
 
 // Alert is an open finding, or one that has just closed.
