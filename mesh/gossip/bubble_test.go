@@ -189,6 +189,32 @@ func TestHint_KeepsANewAgentOfANodeThatWasGone(t *testing.T) {
 	})
 }
 
+// A pod keeps its name through a reboot of its node, and gets another address.
+func TestHint_MovesAnUnprovenAgentToItsLaterRun(t *testing.T) {
+	bubble(t, func(t *testing.T, net *memnet) {
+		members, running := net.mesh(t, 3), testAgent(2)
+		members[2].Close()
+		earlier, later := running, running
+		earlier.Boot, earlier.IPv4 = running.Boot-1, testAgent(7).IPv4
+		later.Boot, later.IPv4 = running.Boot+1, testAgent(8).IPv4
+		expect := func(hint, want mesh.Agent) {
+			t.Helper()
+			members[0].Hint([]mesh.Agent{hint})
+			time.Sleep(2 * time.Second)
+			if got, _ := members[0].Roster().Find(running.Key); got.Agent != want {
+				t.Errorf("after a hint of %v: got %v, want %v", hint.IPv4, got.IPv4, want.IPv4)
+			}
+		}
+		expect(earlier, running)
+		expect(later, later)
+		start(t, net.config(later, seedOf(testAgent(0))))
+		time.Sleep(10 * time.Minute)
+		if got, _ := members[0].Roster().Find(running.Key); got.Agent != later || got.Life != mesh.Alive {
+			t.Errorf("in the end it is %v at %v", got.Life, got.IPv4)
+		}
+	})
+}
+
 func TestUpdateSelf(t *testing.T) {
 	bubble(t, func(t *testing.T, net *memnet) {
 		members := net.mesh(t, 5)

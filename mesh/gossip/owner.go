@@ -200,17 +200,27 @@ func (o *owner) hint(agents []mesh.Agent, now time.Time) {
 			if a.Name == o.g.cfg.Self.Name {
 				continue
 			}
-			_, wasKnown := r.Member(a.Name)
-			r.Hint(a, now)
 			if o.g.cfg.Self.Role != mesh.RoleAgent { // a server's hints are the agents' own word
+				r.Hint(a, now)
 				continue
 			}
+			old, wasKnown := r.Member(a.Name)
+			if wasKnown && hasMoved(old, a) {
+				r.Dead(a.Name, now)
+			}
+			r.Hint(a, now)
 			r.Prefer(a)
 			if _, isKnown := r.Member(a.Name); isKnown && !wasKnown && a.Role == mesh.RoleAgent {
 				delete(o.gone, a.Node) // its name is in use again, and gossip may never hear the new machine
 			}
 		}
 	})
+}
+
+// hasMoved reports whether an agent is a later run of an unproven member, at another address. Gossip refuses that
+// until it has declared the earlier run dead, which can take minutes.
+func hasMoved(old mesh.Member, a mesh.Agent) bool {
+	return old.Badge.Proof != mesh.Proven && old.Boot < a.Boot && old.Primary() != a.Primary()
 }
 
 func (o *owner) expire(now time.Time) {
