@@ -102,7 +102,7 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 	}
 	p.expects(2, "failing: ")
 	awaitFinding(t, c, "overlay_broken")
-	p.reads([]string{"critical: ", "overlay_broken", "Check on "}, "findings")
+	p.reads([]string{"critical: ", "overlay_broken", "Check: "}, "findings")
 	p.reads([]string{"node2: FAILING", "overlay_broken", "node2/host", "udp   failing", "100% lost, there 100%",
 		"HEALTHY NODES"}, "explain", "node2")
 	p.reads([]string{"node1 -> node2: FAILING", "pod-to-pod", "host-to-host"}, "explain", "node1", "node2")
