@@ -76,10 +76,11 @@ func TestFindings_AreAsTheyWereAlsoAfterARestart(t *testing.T) {
 	h, _ = open(t, log)
 	for at, want := range moments {
 		list, err := h.Findings(at)
-		got := ""
+		var summaries []string
 		for _, f := range list {
-			got += f.Summary
+			summaries = append(summaries, f.Summary)
 		}
+		got := strings.Join(summaries, "")
 		if err != nil || got != want || want == "" && len(list) > 0 {
 			t.Errorf("after %v: %d findings, %q, want %q: %v", at.Sub(epoch), len(list), got, want, err)
 		}

@@ -124,20 +124,21 @@ func stepsText(steps []causes.Step, chosen []firewall.Owner) string {
 		owner := firewall.Owner(s.If)
 		return len(chosen) > 0 && slices.Contains(firewall.Owners(), owner) && !slices.Contains(chosen, owner)
 	}
-	text := show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent)
+	var text strings.Builder
+	text.WriteString(show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent))
 	for _, s := range steps {
 		traffic, err := firewall.ParseTraffic(s.Traffic)
 		if err != nil {
 			continue
 		}
 		for _, owner := range chosen {
-			text += fmt.Sprintf("\n%sWith %s in its usual configuration, %s:\n", indent, owner, s.Where())
+			fmt.Fprintf(&text, "\n%sWith %s in its usual configuration, %s:\n", indent, owner, s.Where())
 			for line := range strings.Lines(firewall.Commands(owner, traffic)) {
-				text += indent + "  " + line
+				text.WriteString(indent + "  " + line)
 			}
 		}
 	}
-	return text
+	return text.String()
 }
 
 // writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.

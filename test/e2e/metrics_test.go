@@ -42,13 +42,14 @@ func (p *prometheus) await(t *testing.T, expr string, isWanted func([]sample) bo
 func TestMetrics_CountedByPrometheus(t *testing.T) {
 	const nodes, targets = 16, 2*16 + 1
 	c := start(t, lab.Config{Nodes: nodes, Zones: 3}, cluster.Config{ServerArgs: []string{defaultServices()}})
-	config := "global: {scrape_interval: 10s}\nscrape_configs:\n"
+	config := []byte("global: {scrape_interval: 10s}\nscrape_configs:\n")
 	for _, detail := range []string{"full", "pairs", "nodes"} {
-		config += fmt.Sprintf("- {job_name: %s, params: {detail: [%[1]s]}, static_configs: [{targets: [%s, %s]}]}\n",
+		config = fmt.Appendf(config,
+			"- {job_name: %s, params: {detail: [%[1]s]}, static_configs: [{targets: [%s, %s]}]}\n",
 			detail, strings.TrimPrefix(c.URL(), "http://"), agentTargets(c))
 	}
 	dir := openFolder(t)
-	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "prometheus.yml"), config, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	p := startPrometheus(t, c, 9090, dir)

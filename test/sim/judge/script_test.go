@@ -226,11 +226,11 @@ func (s *script) trace(v verdict.Verdict) {
 	if !*isTraced {
 		return
 	}
-	text := fmt.Sprintf("%s: %.150s", v.State, v.Summary)
+	parts := []string{fmt.Sprintf("%s: %.150s", v.State, v.Summary)}
 	for _, f := range s.findings {
-		text += fmt.Sprintf(" [%.4s %s %s: %s]", f.ID, f.Label(), f.Kind, f.Title)
+		parts = append(parts, fmt.Sprintf("[%.4s %s %s: %s]", f.ID, f.Label(), f.Kind, f.Title))
 	}
-	if text != s.traced {
+	if text := strings.Join(parts, " "); text != s.traced {
 		s.traced = text
 		s.t.Logf("%v %s", s.Now(), text)
 	}
