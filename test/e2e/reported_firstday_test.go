@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,6 +23,14 @@ type firstDayFault struct {
 	stage func(context.Context, *lab.Lab) (netip.Addr, error)
 	// isCured is set if the commands of the finding must end the fault.
 	isCured bool
+}
+
+func hasFix(pattern string) requirement {
+	return require("a ready fix with "+pattern, func(f *oracle.Finding) bool {
+		return slices.ContainsFunc(f.Remedy, func(s oracle.Step) bool {
+			return s.Action == "fix" && s.Ready && regexp.MustCompile(pattern).MatchString(s.Command)
+		})
+	})
 }
 
 func firstDayFaults() []firstDayFault {

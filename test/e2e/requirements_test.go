@@ -47,14 +47,6 @@ func checks(pattern string) requirement {
 	})
 }
 
-func hasFix(pattern string) requirement {
-	return require("a ready fix with "+pattern, func(f *oracle.Finding) bool {
-		return slices.ContainsFunc(f.Remedy, func(s oracle.Step) bool {
-			return s.Action == "fix" && s.Ready && regexp.MustCompile(pattern).MatchString(s.Command)
-		})
-	})
-}
-
 func mentions(pattern string) requirement {
 	return require("a summary with "+pattern, func(f *oracle.Finding) bool {
 		return regexp.MustCompile(pattern).MatchString(f.Summary)
