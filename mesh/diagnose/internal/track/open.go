@@ -39,7 +39,7 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
 		// Results take a while to show that the fault has moved. Without them, the incident keeps its own nodes.
-		if t.now.Sub(l.alert.seen) >= spreading {
+		if r.observe(l.alert) != Unobserved || t.now.Sub(l.alert.seen) >= spreading {
 			t.fire(a, c, link{})
 		}
 	default:
