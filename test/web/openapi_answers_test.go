@@ -244,6 +244,7 @@ func (d *described) events(change func()) {
 // badlyAsked asks what is refused.
 func (d *described) badlyAsked() {
 	d.t.Helper()
+	d.ask(http.MethodGet, "/metrics?detail=everything", nil, 400)
 	long := url.QueryEscape(strings.Repeat("x", 300))
 	for _, path := range []string{
 		"/api/v1/matrix?state=bad", "/api/v1/matrix?sauce=node1", "/api/v1/matrix?source=nobody",

@@ -21,7 +21,7 @@ export function pairList(root, model, light, finding) {
   });
   for (const family of model.layers) model.bad((i, j, cell) => (paths += badPaths(lit(i, j, cell))), family);
   root.hidden = !pairs;
-  const among = finding?.explains === paths ? '' : `not ok, of ${finding?.explains} `;
+  const among = finding?.explains > paths ? `not ok, of ${number(finding.explains)} ` : '';
   const which = finding ? `${among}that the chosen finding explains` : 'not ok';
   root.querySelector('summary').textContent = `${count(paths, 'path')} of ${count(pairs, 'pair')} ${which}, as a list`;
   if (root.open) update(root.querySelector('div'), pairTable(model, byState.flat(), pairs));
