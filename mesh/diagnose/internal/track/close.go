@@ -95,8 +95,11 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 // mayStandIn reports whether one finding tells an operator no less than another. An accepted split has its paths to
 // itself, so a finding that alerts beside it is about others.
 func mayStandIn(by, was *finding.Candidate) bool {
-	isAcceptedSplit := by.Accepted != nil && len(by.Location.Groups) > 1
-	return !by.IsMilderThan(was) && !haveOtherEffects(by, was) && (!isAcceptedSplit || was.Accepted != nil)
+	return !by.IsMilderThan(was) && !haveOtherEffects(by, was) && (!isAcceptedSplit(by) || was.Accepted != nil)
+}
+
+func isAcceptedSplit(c *finding.Candidate) bool {
+	return c.Accepted != nil && len(c.Location.Groups) > 1
 }
 
 // merge makes one incident of two. The older one stays, unless it would need a new alert.

@@ -169,7 +169,7 @@ func (t *Tracker) isDoubtful(a *alert, l link, r *Round) bool {
 		return l.alert.awaitsRestart(&a.Candidate, t.now) || r.isPauseOf(l.alert, &a.Candidate)
 	}
 	// An accepted split that is observed accounts for its own paths, so these are others.
-	isAccounted := l.alert.Accepted != nil && len(l.members) > 0 && len(l.alert.Location.Groups) > 1
+	isAccounted := isAcceptedSplit(&l.alert.Candidate) && len(l.members) > 0
 	return l.mayHavePathsOf(&a.Candidate) && !isAccounted && l.alert.isStopped(t.now) &&
 		!l.alert.isExceededBy(&a.Candidate) && t.now.Sub(a.began) < maxRestart
 }
