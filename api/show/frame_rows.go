@@ -56,6 +56,7 @@ type drawing struct {
 	blanks map[blankKey]*blank
 	cells  []uint16
 	states []byte // for mesh.View.StatesOf
+	runs   []byte // grows once, so that each row takes only its own size
 }
 
 // target is what the rows of other nodes depend on of an agent.
@@ -174,7 +175,8 @@ func (d *drawing) row(n int, from source) (runs []byte, isCoarse bool) {
 		coarsen(d.cells, (len(d.cells)+most-1)/most)
 		d.cells[n], isCoarse = own, true
 	}
-	return appendRuns(d.cells), isCoarse
+	d.runs = appendRuns(d.runs[:0], d.cells)
+	return slices.Clone(d.runs), isCoarse
 }
 
 // coarsen gives all cells of each block of so many the block's worst mark of each path kind.
@@ -287,7 +289,7 @@ func endOfRun(cells []uint16, at int) int {
 }
 
 // appendRuns writes the runs of equal cells that are not 0: start, length, cell, and so on.
-func appendRuns(cells []uint16) (b []byte) {
+func appendRuns(b []byte, cells []uint16) []byte {
 	for at := 0; at < len(cells); {
 		end := endOfRun(cells, at)
 		if cells[at] != 0 {
