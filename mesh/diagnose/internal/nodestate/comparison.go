@@ -52,7 +52,7 @@ func (s *Set) without(suspects []int) *Comparison {
 // ways to some of its peers only, and only those can be compared.
 func (c *Comparison) familiar(list, suspects []int) (known []int) {
 	seen := map[netip.Addr]bool{}
-	for _, n := range suspects {
+	for _, n := range locate.Spread(suspects, locate.MaxCompared) { // each takes a decoded snapshot
 		if s := c.Host(n); s != nil {
 			for i := range s.Lookups {
 				seen[s.Lookups[i].Dst] = true

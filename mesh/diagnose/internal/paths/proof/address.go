@@ -665,10 +665,15 @@ func sentToTwo(in *Input) *Result {
 	own := in.Addr(in.Node, mesh.Host)
 	second, have, _ := nodestate.Usual(in.Comparison, func(_ int, s *evidence.Snapshot) (evidence.Route, bool) {
 		best := s.RouteTo(in.Addr(in.Node, mesh.Pod), evidence.MainTable)
-		hops := slices.DeleteFunc(slices.Clone(s.Routes), func(r evidence.Route) bool {
-			return best == nil || r.Table != best.Table || r.Dst != best.Dst || r.Metric != best.Metric ||
-				in.nodeAt(r.Via) == none
-		})
+		if best == nil {
+			return evidence.Route{}, false
+		}
+		var hops []evidence.Route
+		for _, r := range s.Routes {
+			if r.Table == best.Table && r.Dst == best.Dst && r.Metric == best.Metric && in.nodeAt(r.Via) != none {
+				hops = append(hops, r)
+			}
+		}
 		others := slices.DeleteFunc(slices.Clone(hops), func(r evidence.Route) bool { return r.Via == own })
 		if len(others) == 0 || len(others) == len(hops) {
 			return evidence.Route{}, false
