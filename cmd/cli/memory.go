@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -31,11 +31,11 @@ func LimitHeadroom(ctx context.Context) {
 		return
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for tick, was := time.Tick(time.Second), 100; ; {
+	for was := 100; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick:
+		case <-nextCollection(): // a heap can fill its headroom within a second
 		}
 		metrics.Read(live)
 		if percent := gcPercentFor(live[0].Value.Uint64()); percent != was {
@@ -43,6 +43,14 @@ func LimitHeadroom(ctx context.Context) {
 			was = percent
 		}
 	}
+}
+
+// nextCollection returns a channel that is closed after a garbage collection that has yet to begin.
+func nextCollection() <-chan struct{} {
+	done := make(chan struct{})
+	garbage := new(*byte) // a small object without pointers may share its block with one that is in use
+	runtime.AddCleanup(garbage, func(done chan struct{}) { close(done) }, done)
+	return done
 }
 
 // gcPercentFor returns the GOGC for a heap with so many bytes in use. It has steps, since a change stops the world.

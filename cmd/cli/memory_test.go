@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"testing"
 
@@ -47,4 +48,17 @@ func TestGCPercentFor(t *testing.T) {
 			t.Errorf("with %d MiB in use: %d, want %d", mebibytes, got, want)
 		}
 	}
+}
+
+func TestNextCollection_WaitsForOne(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	done := nextCollection()
+	runtime.Gosched()
+	select {
+	case <-done:
+		t.Fatal("it is closed before a collection")
+	default:
+	}
+	runtime.GC()
+	<-done
 }
