@@ -22,7 +22,7 @@ const memoryShare = 0.9
 func LimitMemory(log *slog.Logger) { limitMemory(log, memlimit.FromCgroup) }
 
 // A heap may double between collections while it stays below roomyHeap bytes, and grow by leastPercent in any case.
-const roomyHeap, leastPercent = 720 << 20, 10
+const roomyHeap, leastPercent = 640 << 20, 10
 
 // LimitHeadroom keeps a large heap from doubling between collections, until ctx ends. GOGC comes first. Most of a
 // server's heap holds no pointers, and costs a collection nothing.
