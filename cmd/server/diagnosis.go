@@ -123,7 +123,7 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 	d.worked.Store(byName(view, tracker.Worked()))
 	d.experiments.Store(byName(view, tracker.Experiments()))
 	pause := tracker.Pause()
-	if pause >= time.Second { // else a finding is about to open
+	if pause >= time.Second { // else a finding is about to open or close
 		pause = min(rest(pause, diagnoseShare, began), longestPause)
 	}
 	return pause

@@ -238,12 +238,14 @@ func (t *Tracker) Experiments() map[mesh.Key]Order { return t.experiments.Orders
 func (t *Tracker) Panics() []string { return t.panics }
 
 // Pause returns how long to wait for the next round. The rows of a large mesh take longer to come, so its pause is
-// shorter while a new fault has no finding, and longer while no finding is about to open or close.
+// shorter while a finding is about to open or close, and longer while none is.
 func (t *Tracker) Pause() time.Duration {
 	const roundsPerUpdate, longest = 5, 2 * time.Second
 	switch {
 	case len(t.pending) > 0 && t.alerts.HasNew():
 		return time.Second / 4
+	case t.meshSize > mesh.SampleSize && t.alerts.HasEnding():
+		return 3 * time.Second / 4
 	case !t.alerts.IsSteady():
 		return time.Second
 	}

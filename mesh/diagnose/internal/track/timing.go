@@ -44,7 +44,7 @@ const (
 
 	// young is for how long a new finding is readily corrected.
 	young = 3 * time.Second
-	// imminent is the longest wait of a pending alert for which a large mesh is diagnosed more often.
+	// imminent is for how long a large mesh is diagnosed more often when a finding may open or close.
 	imminent = 8 * time.Second
 	// TextHold is how long a claim must be untrue, or a note different, before the text changes. Pods that are
 	// restarted to repair the fault are ready again by then. A claim that paths work is withdrawn sooner.

@@ -187,11 +187,18 @@ func (t *Tracker) IsStopped(key finding.Key) bool {
 // HasNew reports whether an alert has just become pending, and may fire within seconds.
 func (t *Tracker) HasNew() bool {
 	for _, a := range t.pending {
-		if t.now.Sub(a.began) < imminent && a.For < imminent {
+		if t.now.Sub(a.began) < imminent && a.For < imminent && !t.isDelayed(&a.Candidate) {
 			return true
 		}
 	}
 	return false
+}
+
+// HasEnding reports whether an open finding has just lost its candidate, and may close within seconds.
+func (t *Tracker) HasEnding() bool {
+	return slices.ContainsFunc(t.firing(), func(a *alert) bool {
+		return a.seen.Before(t.now) && t.now.Sub(a.seen) < imminent
+	})
 }
 
 // IsSteady reports whether all alerts fire, and the last round has observed them.

@@ -88,9 +88,33 @@ func TestATrackerIsNotSteadyWhileAFindingMayOpenOrClose(t *testing.T) {
 		if opened = opened || isOpen; tracker.IsSteady() != (isOpen == hasFault) {
 			t.Errorf("second %d: steady %t with fault %t and finding %t", second, tracker.IsSteady(), hasFault, isOpen)
 		}
+		if tracker.HasEnding() != (isOpen && !hasFault) {
+			t.Errorf("second %d: ending %t with fault %t and finding %t", second, tracker.HasEnding(), hasFault, isOpen)
+		}
 	}
 	if !opened || tracker.Len() != 0 {
 		t.Errorf("opened %t, %d alerts left: want a finding that opens and closes", opened, tracker.Len())
+	}
+}
+
+func TestTheRemainsOfARepairedFaultAreNotAboutToOpen(t *testing.T) {
+	outage := func(weight int, nodes ...string) *finding.Candidate {
+		return &finding.Candidate{
+			Key:  finding.PathKey(locate.ScopeNode, locate.Unreachable, nodes...),
+			Kind: causes.NodeUnreachable, Cause: causes.ConntrackFull, Nodes: nodes, Weight: weight,
+			Location: finding.Location{Scope: locate.ScopeNode, Nodes: nodes}, For: 3 * time.Second,
+		}
+	}
+	tracker, rest := &Tracker{}, outage(4, "node1")
+	tracker.Begin(time.Unix(1000, 0))
+	tracker.Update(Round{Candidates: []*finding.Candidate{rest}})
+	if !tracker.HasNew() {
+		t.Fatal("a new candidate is not about to open")
+	}
+	whole := outage(100, "node1", "node2")
+	tracker.noteRepair(&alert{Candidate: *whole, state: firing, peak: whole.Weight}, tracker.now)
+	if tracker.HasNew() {
+		t.Error("it is about to open, although a repair delays it")
 	}
 }
 
