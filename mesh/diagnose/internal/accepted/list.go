@@ -239,9 +239,10 @@ func (l *List) mark(a *track.Alert, entries []*entry, by map[string]*mesh.Accept
 	if !a.Closed.IsZero() {
 		return
 	}
+	isSlow := a.Kind == causes.HighLatency || a.Cause == causes.ServiceSlow || a.Cause == causes.DNSServerSlow
 	for _, e := range entries {
 		e.hasMatch = true
-		e.hasLoss = e.hasLoss || a.Cause != causes.ServiceSlow && a.Cause != causes.DNSServerSlow
+		e.hasLoss = e.hasLoss || !isSlow
 		e.hasPaths = e.hasPaths || len(a.Paths) > 0
 		e.results = append(e.results, unlistedResults(&a.Candidate)...)
 	}

@@ -130,7 +130,8 @@ var table = [...][]rule{
 			source: func(s Source) bool { return s.Class == locate.Lossy && len(s.Nodes) == 1 && !s.CutsOff() },
 			target: func(t *target) bool { return isUnproven(t) && t.Class != locate.Unreachable && len(t.Nodes) > 1 },
 			overlap: func(s Source, t *target) bool {
-				return fitsInto(s, t) && canCause(s, t) && finding.Subset(s.Nodes, t.Nodes)
+				hidesFault := s.Accepted != nil && t.Class == locate.Lossy // no other alert would be left
+				return !hidesFault && fitsInto(s, t) && canCause(s, t) && finding.Subset(s.Nodes, t.Nodes)
 			},
 		},
 	},

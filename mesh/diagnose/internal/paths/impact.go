@@ -39,6 +39,7 @@ func (d *diagnosis) loss() (loss [probe.Kinds]float64) {
 		loss[probe.MTU] = 1
 	case p.Class == locate.ICMPOnly:
 		loss[probe.ICMP] = 1
+	case p.Kind == causes.HighLatency: // what its paths lose is another fault's
 	case p.Measured != nil:
 		return measuredLoss(p.Measured)
 	default:
