@@ -37,6 +37,11 @@ func (r *recovery) observe(c *finding.Candidate) track.Outcome {
 	return outcome
 }
 
+// comesAndGoes reports whether the fault of a finding is likely to return. The absence of its nodes is no pause of it.
+func (r *recovery) comesAndGoes(c *finding.Candidate) bool {
+	return !awaitsReturn(r.Round, c) && r.tracker.comesAndGoes(c)
+}
+
 func outcomeOf(states [probe.States]int) track.Outcome {
 	ok, failing := states[probe.OK], states[probe.Failing]
 	answering := ok + states[probe.Degraded]
@@ -143,13 +148,15 @@ func (r *recovery) sampleAgents(c *finding.Candidate) (states [probe.States]int)
 	return states
 }
 
-// awaitsReturn reports whether only nodes that are absent could show the repair of a finding.
+// awaitsReturn reports whether it takes nodes that are absent to show the repair of a finding.
 func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
 	isAbsent := func(node string) bool { return r.Standings.OfNode(node).Has(standing.Absent) }
 	areAbsent := func(nodes []string) bool { return len(nodes) > 0 && locate.Count(nodes, isAbsent) == len(nodes) }
 	switch {
 	case c.Location.Scope == locate.ScopePair:
 		return slices.ContainsFunc(c.Nodes, isAbsent)
+	case track.IsOfNodes(c): // the repair of one says nothing of the others
+		return slices.ContainsFunc(c.Location.Nodes, isAbsent)
 	case areAbsent(c.Location.Nodes), slices.ContainsFunc(c.Location.Groups, areAbsent):
 		return true
 	}

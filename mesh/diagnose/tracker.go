@@ -81,10 +81,10 @@ func (t *Tracker) Round(in Input) []Finding {
 		return t.isExpectedSilence(&in, standings, c)
 	})
 	t.decide(partitions.Candidates...)
+	repairs := &recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}
 	alerts := t.alerts.Update(track.Round{
 		Candidates: slices.Concat(found.candidates, partitions.Candidates), Explained: found.explained,
-		Standings: standings, ComesAndGoes: t.comesAndGoes, Held: t.leftovers.held,
-		Observe: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).observe,
+		Standings: standings, Observe: repairs.observe, ComesAndGoes: repairs.comesAndGoes, Held: t.leftovers.held,
 	})
 	withdrawCauses(alerts, r)
 	t.diagnosed = t.findingsOf(alerts, &found, in.View)
@@ -133,7 +133,7 @@ func (t *Tracker) isExpectedSilence(in *Input, standings *standing.Round, c *fin
 
 // hasRecovered reports whether the newest votes clear a finding. They are too few to clear a pair.
 func hasRecovered(stats []*locate.PathStats, c *finding.Candidate) bool {
-	isBad := func(p *locate.PathStats) bool { return !p.HasRecovered(c.Class, c.Nodes) }
+	isBad := func(p *locate.PathStats) bool { return !p.HasRecovered(c.Class, c.Nodes, c.Location.Groups) }
 	return c.Location.Scope != locate.ScopePair && !c.IsPartial && len(stats) > 0 && !slices.ContainsFunc(stats, isBad)
 }
 

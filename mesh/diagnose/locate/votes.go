@@ -221,8 +221,9 @@ func (p *PathStats) pairLag(s *Suspect) (lag time.Duration) {
 }
 
 // HasRecovered reports whether some nodes report and nearly all of their newest votes are healthy. It is for a large
-// mesh, whose cells may take minutes to follow. names are sorted; none stands for all.
-func (p *PathStats) HasRecovered(c Class, names []string) bool {
+// mesh, whose cells may take minutes to follow. names are sorted; none stands for all. Of a split, only the votes
+// between its groups count, and a small one has too few of these.
+func (p *PathStats) HasRecovered(c Class, names []string, groups [][]string) bool {
 	if !p.View.IsSampled() || c == Fine {
 		return false
 	}
@@ -238,14 +239,35 @@ func (p *PathStats) HasRecovered(c Class, names []string) bool {
 		}
 	}
 	var lost [Ways]share
+	areApart := p.apartIn(groups)
 	for _, v := range p.poll(c).votes {
 		for w, n := range [Ways]int32{v.a, v.b} {
-			if v.counts[w] && isNamed[n] {
+			if v.counts[w] && isNamed[n] && areApart(v.a, v.b) {
 				lost[w].add(v.symptoms.Gravest() <= c)
 			}
 		}
 	}
-	return mute.isRare() && lost[Out].isRare() && lost[In].isRare()
+	const leastOfSplit = 20
+	hasEnough := len(groups) < 2 || min(lost[Out].known, lost[In].known) >= leastOfSplit
+	return hasEnough && mute.isRare() && lost[Out].isRare() && lost[In].isRare()
+}
+
+// apartIn returns a test for two nodes in different groups of a split. Without a split, all nodes pass it.
+func (p *PathStats) apartIn(groups [][]string) func(a, b int32) bool {
+	if len(groups) < 2 {
+		return func(_, _ int32) bool { return true }
+	}
+	byName := map[string]int{}
+	for i, group := range groups {
+		for _, name := range group {
+			byName[name] = i + 1
+		}
+	}
+	side := make([]int, len(p.Nodes))
+	for n := range side {
+		side[n] = byName[p.Nodes[n].Name]
+	}
+	return func(a, b int32) bool { return side[a] != 0 && side[b] != 0 && side[a] != side[b] }
 }
 
 // share counts the bad ones among some paths.

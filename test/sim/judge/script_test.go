@@ -118,21 +118,23 @@ func newScript(t *testing.T, seed uint64) *script {
 		}
 		return "main"
 	}
+	s.start(sim.Config{Nodes: nodes, Zones: 1 + s.random.IntN(3), PoolOf: poolOf})
+	return s
+}
+
+func (s *script) start(c sim.Config) {
+	c.Seed, c.Requests = s.seed, s.resultsOf
+	c.Kubernetes, c.HasPodCIDRs, c.SkipsEncoding, c.Resyncs = true, true, true, true
 	var err error
-	s.Cluster, err = sim.New(sim.Config{
-		Nodes: nodes, Zones: 1 + s.random.IntN(3), Seed: seed, Kubernetes: true, HasPodCIDRs: true, PoolOf: poolOf,
-		Requests: s.resultsOf, SkipsEncoding: true, Resyncs: true,
-	})
-	if err != nil {
-		t.Fatal(err)
+	if s.Cluster, err = sim.New(c); err != nil {
+		s.t.Fatal(err)
 	}
-	s.inService = s.random.Perm(nodes)
+	s.inService = s.random.Perm(c.Nodes)
 	s.free = slices.Clone(s.inService[1:]) // one node stays for DNS
-	s.tell("%d nodes", nodes)
-	s.Break("background", sim.Background(0.0001, seed))
+	s.tell("%d nodes", c.Nodes)
+	s.Break("background", sim.Background(0.0001, s.seed))
 	s.Break("faults", s.carry)
 	s.startRequests()
-	return s
 }
 
 func (s *script) tell(format string, args ...any) {

@@ -1,0 +1,130 @@
+package judge
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"netchecker/mesh/diagnose"
+	"netchecker/test/sim"
+)
+
+// These tests ask for more than the oracle, which excuses a node while it is absent and a loss on accepted paths.
+
+func TestJudge_AnAcceptedFaultHidesNoHeavierLoss(t *testing.T) {
+	slow := func(p *sim.Packet) (v sim.Verdict) {
+		if sim.InboundDropped(4)(p).Drop {
+			v.Delay = 30 * time.Millisecond
+		}
+		return v
+	}
+	for name, tt := range map[string]struct{ accepted, further sim.Fault }{
+		"a lossy pair of a slow node":  {slow, lossBetween(0.15, []int{3}, []int{4})},
+		"a lossy rack of a slow node":  {slow, lossBetween(0.03, []int{0, 1, 2, 3}, []int{4, 5})},
+		"a lossy pair of a lossy node": {sim.Loss(4, 0.03, 1), lossBetween(0.15, []int{3}, []int{4})},
+	} {
+		direct(t, name, sim.Config{Nodes: 6}, func(s *script) {
+			s.runFor(100 * time.Second)
+			s.Break("accepted", tt.accepted)
+			s.runFor(160 * time.Second)
+			s.runFor(s.acceptAfter(0))
+			if len(s.entries) == 0 || s.runFor(10*time.Second) < 10*time.Second {
+				s.t.Fatalf("the first fault is not accepted by %+v", s.entries)
+			}
+			s.Break("further", tt.further)
+			s.runFor(time.Minute)
+			s.wantAlertFor(2 * time.Minute)
+		})
+	}
+}
+
+func TestJudge_AFindingWaitsForItsAbsentNode(t *testing.T) {
+	const absent = 4
+	for _, d := range []damage{deadTunnel, deadDNS} {
+		for name, tt := range map[string]struct {
+			nodes     []int
+			meanwhile func(*script, *fault)
+		}{
+			"the others are repaired": {[]int{2, 3, absent}, func(_ *script, f *fault) { f.moveTo(absent) }},
+			"the other is removed":    {[]int{absent, 5}, func(s *script, _ *fault) { s.remove(5) }},
+			"another has it for a minute": {[]int{absent}, func(s *script, f *fault) {
+				f.moveTo(absent, 5)
+				s.After(time.Minute, func() { f.moveTo(absent) })
+			}},
+		} {
+			direct(t, fmt.Sprint(d.name, " and ", name), sim.Config{Nodes: 8}, func(s *script) {
+				f := s.addFault(d, tt.nodes...)
+				s.runFor(50 * time.Second)
+				s.rebootFor(absent, 260*time.Second)
+				s.After(20*time.Second, func() { tt.meanwhile(s, f) })
+				s.wantAlertFor(6 * time.Minute)
+			})
+		}
+	}
+}
+
+// Fewer than one in twenty of the paths of its nodes fail.
+func TestJudge_ASmallSplitOfASampledMeshStaysOpen(t *testing.T) {
+	direct(t, "with long turns", sim.Config{Nodes: 70, Rate: 20}, func(s *script) {
+		s.Break("split", lossBetween(1, []int{2, 3, 4}, []int{5, 6, 7}))
+		s.runFor(50 * time.Second)
+		s.rebootFor(5, 200*time.Second)
+		s.rebootFor(6, 200*time.Second)
+		s.wantAlertFor(100 * time.Second)
+	})
+}
+
+// direct lets a function run a healthy cluster itself. DNS is on node 0.
+func direct(t *testing.T, name string, c sim.Config, run func(*script)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			s := &script{t: t, seed: 1, random: rand.New(rand.NewPCG(1, 87))}
+			s.start(c)
+			slices.Sort(s.inService)
+			s.dnsNodes = [2]int{}
+			s.runFor(45 * time.Second)
+			run(s)
+		})
+	})
+}
+
+// runFor returns for how much of the time no alert has fired.
+func (s *script) runFor(d time.Duration) (quiet time.Duration) {
+	for end := s.Now() + d; s.Now() < end; {
+		pause := s.Diagnosis().Pause()
+		s.Run(pause)
+		s.findings = s.Diagnose()
+		if !slices.ContainsFunc(s.findings, func(f diagnose.Finding) bool { return f.Counts() }) {
+			quiet += pause
+		}
+	}
+	return quiet
+}
+
+func (s *script) wantAlertFor(d time.Duration) {
+	s.t.Helper()
+	if quiet := s.runFor(d); quiet > 0 {
+		s.t.Errorf("no alert for %v of %v", quiet, d)
+	}
+}
+
+func (s *script) rebootFor(node int, off time.Duration) {
+	s.Cordon(node, true)
+	s.After(5*time.Second, func() { s.powerOff(node) })
+	s.After(off, func() { s.boot(node, s.Boot) })
+	s.After(off+20*time.Second, func() { s.Cordon(node, false) })
+}
+
+// lossBetween drops a share of the probes between two groups of nodes.
+func lossBetween(share float64, one, other []int) sim.Fault {
+	random := rand.New(rand.NewPCG(5, 5))
+	leads := func(from, to int) bool { return slices.Contains(one, from) && slices.Contains(other, to) }
+	return func(p *sim.Packet) sim.Verdict {
+		a, b := p.Source.Node, p.Destination.Node
+		return sim.Verdict{Drop: !p.Row && (leads(a, b) || leads(b, a)) && random.Float64() < share}
+	}
+}
