@@ -238,7 +238,14 @@ func (p *PathStats) HasRecovered(c Class, names []string, groups [][]string) boo
 			mute.add(!p.Allows(i, standing.Source))
 		}
 	}
-	var lost [Ways]share
+	const leastOfSplit = 20
+	lost := p.lostVotes(c, isNamed, groups)
+	hasEnough := len(groups) < 2 || min(lost[Out].known, lost[In].known) >= leastOfSplit
+	return hasEnough && mute.isRare() && lost[Out].isRare() && lost[In].isRare()
+}
+
+// lostVotes counts the newest votes from and to some nodes, and those of them that show a class of failure.
+func (p *PathStats) lostVotes(c Class, isNamed []bool, groups [][]string) (lost [Ways]share) {
 	areApart := p.apartIn(groups)
 	for _, v := range p.poll(c).votes {
 		for w, n := range [Ways]int32{v.a, v.b} {
@@ -247,9 +254,7 @@ func (p *PathStats) HasRecovered(c Class, names []string, groups [][]string) boo
 			}
 		}
 	}
-	const leastOfSplit = 20
-	hasEnough := len(groups) < 2 || min(lost[Out].known, lost[In].known) >= leastOfSplit
-	return hasEnough && mute.isRare() && lost[Out].isRare() && lost[In].isRare()
+	return lost
 }
 
 // apartIn returns a test for two nodes in different groups of a split. Without a split, all nodes pass it.
