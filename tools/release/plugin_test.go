@@ -102,15 +102,16 @@ func annotated(t *testing.T, out string) {
 	}
 }
 
-// TestTheChangelogCanBeReadByArtifactHub reads the real one.
+// TestTheChangelogCanBeReadByArtifactHub reads the newest section of the real one, as the next release will.
 func TestTheChangelogCanBeReadByArtifactHub(t *testing.T) {
 	text, err := os.ReadFile("../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	version := strings.Fields(string(text))[1]
-	changes, err := changesOf(string(text), version)
-	if entries := strings.Count(string(text), "\n* ["); err != nil || len(changes) == 0 || len(changes) > entries {
+	dated := strings.Replace(string(text), "## Unreleased\n", "## 99.0.0 / 2099-01-01\n", 1)
+	version := strings.Fields(dated)[1]
+	changes, err := changesOf(dated, version)
+	if entries := strings.Count(dated, "\n* ["); err != nil || len(changes) == 0 || len(changes) > entries {
 		t.Errorf("%s has %d changes of %d entries: %v", version, len(changes), entries, err)
 	}
 }
