@@ -1,6 +1,7 @@
 package locate
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -65,8 +66,8 @@ func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 	}
 	before := len(found)
 	for chosen := p.worst(c, x); len(chosen) > 0; chosen = p.worst(c, x) {
-		if !p.View.IsSampled() {
-			chosen[0].takeFrom(found[before:])
+		for i := 0; i < len(chosen) && !p.View.IsSampled(); i++ {
+			chosen[i].takeFrom(found[before:])
 		}
 		found = append(found, chosen...)
 		p.count(c, x)
@@ -207,10 +208,9 @@ func (s *Suspect) wide(c Class, all *[mesh.PathKinds]extent) (set Kinds) {
 	return set
 }
 
-// worst returns the most suspicious nodes and excuses what they explain. In a small mesh it takes them one by one,
+// worst returns the most suspicious nodes and excuses what they explain. In a small mesh it takes only the first,
 // since each changes the picture of the others.
 func (p *PathStats) worst(c Class, x *excuse) (chosen []Suspect) {
-	best, bestBad := 0.0, 0
 	for n := range p.Nodes {
 		if p.tallies[n].bad[c] == [mesh.PathKinds][Ways]int32{} {
 			continue
@@ -218,22 +218,32 @@ func (p *PathStats) worst(c Class, x *excuse) (chosen []Suspect) {
 		s := newSuspect(c, ScopeNode)
 		s.Node, s.Cells = n, p.cellsOf(n, c)
 		p.ownInside(&s.Cells)
-		share, bad := s.Cells.share()
-		if share < 0.8 || !p.plausible(&s) {
+		if share, _ := s.Cells.share(); share < 0.8 || !p.plausible(&s) {
 			continue
 		}
 		s.Weight, s.Witnesses = p.nodeWeight(&s.Cells), s.Cells.peers()
-		switch {
-		case p.View.IsSampled():
-			chosen = append(chosen, s)
-		case share > best || share == best && bad > bestBad:
-			best, bestBad, chosen = share, bad, []Suspect{s}
-		}
+		chosen = append(chosen, s)
+	}
+	if len(chosen) > 1 && !p.View.IsSampled() {
+		chosen = firstOf(chosen)
 	}
 	for i := range chosen {
 		p.excuseNode(&chosen[i], x)
 	}
 	return chosen
+}
+
+// firstOf returns the suspect whose cells fail most clearly, or those that must be taken together.
+func firstOf(suspects []Suspect) []Suspect {
+	if group := oneWayGroup(suspects); group != nil {
+		return group
+	}
+	clearest := slices.MaxFunc(suspects, func(a, b Suspect) int {
+		shareA, badA := a.Cells.share()
+		shareB, badB := b.Cells.share()
+		return cmp.Or(cmp.Compare(shareA, shareB), badA-badB)
+	})
+	return []Suspect{clearest}
 }
 
 // plausible reports whether a node may be suspected on its own. With a single witness both ends of

@@ -217,8 +217,8 @@ func (p *PathStats) nodeWeight(c *Cells) (sum int) {
 	return sum
 }
 
-// pairCells reads the eight paths between two nodes. That some of a kind get something through while none is dead is
-// another matter.
+// pairCells reads the paths between two nodes that no other suspect explains. That some of a kind get something through
+// while none is dead is another matter.
 func (p *PathStats) pairCells(a, b int, c Class) (out Cells) {
 	var own Kinds
 	p.between(a, b, func(path *mesh.Path, _ Way, is Symptoms) {
@@ -227,7 +227,10 @@ func (p *PathStats) pairCells(a, b int, c Class) (out Cells) {
 		}
 	})
 	p.between(a, b, func(path *mesh.Path, w Way, is Symptoms) {
-		k := path.Kind()
+		k, ends := path.Kind(), [Ways]int32{int32(a), int32(b)}
+		if p.excused.covers(c, k, ends[w], ends[Out+In-w]) {
+			return
+		}
 		out.Known[k][w] = 1
 		if own.Has(k) && (isOf(is.For(c), c) || isOf(c, is.For(c))) {
 			out.Bad[k][w] = 1

@@ -1,0 +1,45 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/mesh/diagnose"
+	"netchecker/probe"
+	"netchecker/test/sim"
+)
+
+// The last node is healthy. One DNS pod runs there, and one behind a filter.
+func TestJudge_AFilterOnNearlyAllNodesIsOneFinding(t *testing.T) {
+	for name, faultAt := range map[string]func(node int) sim.Fault{
+		"UDP": func(node int) sim.Fault { return sim.PortBlocked(node, probe.UDP) },
+		"TCP": func(node int) sim.Fault { return sim.PortBlocked(node, probe.TCP) },
+		"MTU": func(node int) sim.Fault { return sim.MTUBlackHole(node, 1400) },
+	} {
+		for _, nodes := range []int{4, 5, 8} {
+			direct(t, fmt.Sprint(name, " at ", nodes, " nodes"), sim.Config{Nodes: nodes}, func(s *script) {
+				f := s.addFault(damage{packets: atNode(faultAt)})
+				f.peer = nodes - 1
+				s.dnsNodes[1] = f.peer
+				f.moveTo(s.inService...)
+				s.runFor(time.Minute)
+				var want []string
+				for node := range nodes - 1 {
+					want = append(want, fmt.Sprintf("node%02d", node))
+				}
+				if len(s.findings) != 1 || !slices.Equal(s.findings[0].Location.Nodes, want) {
+					s.t.Errorf("want one finding of %v, got %q", want, titlesOf(s.findings))
+				}
+			})
+		}
+	}
+}
+
+func titlesOf(findings []diagnose.Finding) (titles []string) {
+	for _, f := range findings {
+		titles = append(titles, f.Title)
+	}
+	return titles
+}
