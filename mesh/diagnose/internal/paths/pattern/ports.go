@@ -54,10 +54,11 @@ func (p *Pattern) losesServices(n int) bool {
 	return slices.Contains(p.otherPorts(n, mesh.Host), probe.Failing)
 }
 
-// losesOtherPorts reports whether the suspect loses services, or other nodes lose one that may run on its node.
+// losesOtherPorts reports whether the suspect loses services, or most nodes lose one that may run on its node.
 func losesOtherPorts(p *Pattern) bool {
 	peers := locate.Spread(p.Stats.All(), locate.MaxCompared)
-	return p.losesServices(p.Node) || p.Cells.Broken(locate.In) != 0 && slices.ContainsFunc(peers, p.losesServices)
+	mostLose := 2*locate.Count(peers, p.losesServices) > len(peers)
+	return p.losesServices(p.Node) || p.Cells.Broken(locate.In) != 0 && mostLose
 }
 
 // losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.
