@@ -326,10 +326,8 @@ func (p *PathStats) count(c Class, x *excuse) {
 		switch {
 		case closed.Has(v.kind) && v.symptoms&noConnections != 0:
 			v.symptoms = 1 << TCPOnly
-		case x.any && x.covers(c, v.kind, v.a, v.b):
+		case x.any && x.covers(c, v.kind, v.a, v.b), v.symptoms != 0 && x.isOfPair(v.kind, v.a, v.b):
 			continue
-		case v.symptoms != 0 && x.isOfPair(v.kind, v.a, v.b):
-			v.symptoms = 0
 		}
 		if v.counts[Out] {
 			p.tallies[v.a].add(v.kind, Out, v.symptoms, c)

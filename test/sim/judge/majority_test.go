@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/test/sim"
 )
@@ -35,6 +36,40 @@ func TestJudge_AFilterOnNearlyAllNodesIsOneFinding(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestJudge_ACutBetweenFilteringNodesBlamesNoOther(t *testing.T) {
+	for name, faultAt := range map[string]func(node int) sim.Fault{
+		"TCP": func(node int) sim.Fault { return sim.PortBlocked(node, probe.TCP) },
+		"MTU": func(node int) sim.Fault { return sim.MTUBlackHole(node, 1400) },
+	} {
+		for _, nodes := range []int{4, 8} {
+			direct(t, fmt.Sprint(name, " at ", nodes, " nodes"), sim.Config{Nodes: nodes}, func(s *script) {
+				s.addFault(damage{packets: atNode(faultAt)}, nodesExcept(nodes, 0)...)
+				s.runFor(40 * time.Second)
+				s.Break("cut", lossBetween(1, []int{1}, []int{2}))
+				s.wantAlertFor(time.Minute)
+				for _, f := range s.findings {
+					if slices.Contains(f.Location.Nodes, "node00") {
+						s.t.Errorf("the healthy node is blamed: %s", f.Title)
+					}
+				}
+			})
+		}
+	}
+}
+
+func TestJudge_ABlockedPortStaysBesideAnotherNodesDNS(t *testing.T) {
+	direct(t, "over UDP", sim.Config{Nodes: 6}, func(s *script) {
+		s.Break("port", sim.PortBlocked(3, probe.UDP))
+		s.runFor(time.Minute)
+		s.addFault(deadDNS, 5)
+		s.runFor(time.Minute)
+		isOfPort := func(f diagnose.Finding) bool { return f.Cause == causes.AgentPortBlocked }
+		if !slices.ContainsFunc(s.findings, isOfPort) {
+			s.t.Errorf("want the agents' port to be named, got %q", titlesOf(s.findings))
+		}
+	})
 }
 
 func titlesOf(findings []diagnose.Finding) (titles []string) {
