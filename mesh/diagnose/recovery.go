@@ -152,11 +152,15 @@ func (r *recovery) sampleAgents(c *finding.Candidate) (states [probe.States]int)
 func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
 	isAbsent := func(node string) bool { return r.Standings.OfNode(node).Has(standing.Absent) }
 	areAbsent := func(nodes []string) bool { return len(nodes) > 0 && locate.Count(nodes, isAbsent) == len(nodes) }
+	isRebooting := func(node string) bool {
+		phase := r.View.Absences().Nodes[node].Phase
+		return phase == mesh.PhaseMaintenance || phase == mesh.PhaseJoining
+	}
 	switch {
 	case c.Location.Scope == locate.ScopePair:
 		return slices.ContainsFunc(c.Nodes, isAbsent)
-	case track.IsOfNodes(c): // the repair of one says nothing of the others
-		return slices.ContainsFunc(c.Location.Nodes, isAbsent)
+	case track.IsOfNodes(c) && slices.ContainsFunc(c.Location.Nodes, isRebooting): // it may return broken
+		return true
 	case areAbsent(c.Location.Nodes), slices.ContainsFunc(c.Location.Groups, areAbsent):
 		return true
 	}
