@@ -37,8 +37,8 @@ func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance 
 			continue
 		}
 		same := slices.IndexFunc(suspects, func(o Suspect) bool { return s.isMeasureOf(&o) })
-		if same >= 0 && !f.IsPending && Median(suspects[same].Facts.Loss) < heavyLoss {
-			suspects[same].Measured = f
+		if same >= 0 && !f.IsPending {
+			suspects[same].confirm(f)
 		}
 		suspects = slices.DeleteFunc(suspects, func(o Suspect) bool { return s.accountsFor(&o) })
 		if same < 0 && !f.IsPending {
@@ -47,6 +47,14 @@ func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance 
 		}
 	}
 	return suspects
+}
+
+// confirm notes that pooled counts show the loss of a suspect too. They understate a heavy one.
+func (s *Suspect) confirm(f *pool.Fault) {
+	s.isConfirmed = true
+	if Median(s.Facts.Loss) < heavyLoss {
+		s.Measured = f
+	}
 }
 
 // isOnsetOfFilter reports whether the short outages of a node are the new flows that its stateful filter dropped before
@@ -230,7 +238,7 @@ func (s *Suspect) accountsFor(o *Suspect) bool {
 	switch {
 	case o.failsByChanceIn(s):
 		return s.Measured.Effect == causes.Lost && s.Measured.Share > degrading
-	case s.IsDistant() || !s.isLike(o) || s.isMeasureOf(o):
+	case o.isConfirmed || s.IsDistant() || !s.isLike(o) || s.isMeasureOf(o):
 		return false
 	case o.Scope == ScopeCluster:
 		return o.Partial || o.Inside && s.Scope == ScopeCluster

@@ -47,6 +47,8 @@ type Suspect struct {
 	Partial bool
 	// Measured is what pooled counts say of it, or nil.
 	Measured *pool.Fault
+	// isConfirmed is set if pooled counts show its loss, so that no wider one accounts for it.
+	isConfirmed bool
 	Facts    Sample
 	// IsBesideSplit is set if a sampled mesh is split too. By chance, some of its nodes then have misleading votes.
 	IsBesideSplit bool

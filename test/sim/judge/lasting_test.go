@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/test/sim"
 )
@@ -37,6 +38,51 @@ func TestJudge_AnAcceptedFaultHidesNoHeavierLoss(t *testing.T) {
 			s.Break("further", tt.further)
 			s.runFor(time.Minute)
 			s.wantAlertFor(2 * time.Minute)
+		})
+	}
+}
+
+// The further loss is too narrow to raise the share of the accepted one beyond its entry's limit.
+func TestJudge_AnAcceptedLossHidesNoLossOfOneDirection(t *testing.T) {
+	isOfPods := func(p *sim.Packet) bool { return p.Source.Network == mesh.Pod && p.Destination.Network == mesh.Pod }
+	isRequest := func(p *sim.Packet) bool { return !p.Reply }
+	isAny := func(*sim.Packet) bool { return true }
+	for _, nodes := range []int{6, 12} {
+		rack := lossBetween(0.03, []int{4, 5}, nodesExcept(nodes, 4, 5))
+		for name, tt := range map[string]struct{ accepted, further sim.Fault }{
+			"pods at a node":     {sim.Loss(4, 0.03, 1), lossFrom(0.3, 3, 4, isOfPods)},
+			"requests at a node": {sim.Loss(4, 0.03, 1), lossFrom(0.25, 3, 4, isRequest)},
+			"a very lossy node":  {sim.Loss(4, 0.15, 1), lossFrom(0.5, 3, 4, isAny)},
+			"requests at a rack": {rack, lossFrom(0.25, 3, 4, isRequest)},
+		} {
+			direct(t, fmt.Sprint(name, " of ", nodes), sim.Config{Nodes: nodes}, func(s *script) {
+				s.Break("accepted", tt.accepted)
+				s.runFor(100 * time.Second)
+				s.runFor(s.acceptAfter(0))
+				if len(s.entries) == 0 || s.runFor(2*time.Minute) < 2*time.Minute {
+					s.t.Fatalf("%q is not accepted by %+v", titlesOf(s.findings), s.entries)
+				}
+				s.Break("further", tt.further)
+				s.t.Logf("it alerts after %v", s.runFor(3*time.Minute))
+				s.wantAlertFor(3 * time.Minute)
+				s.Break("further", func(*sim.Packet) sim.Verdict { return sim.Verdict{} })
+				s.t.Logf("it ends after %v", 3*time.Minute-s.runFor(3*time.Minute))
+				s.wantQuietFor(time.Minute)
+			})
+		}
+	}
+}
+
+func TestJudge_AFindingWaitsForNoStoppedNode(t *testing.T) {
+	for _, d := range []damage{deadTunnel, deadDNS} {
+		direct(t, d.name, sim.Config{Nodes: 6}, func(s *script) {
+			f := s.addFault(d, 2, 3, 4)
+			s.runFor(50 * time.Second)
+			s.stop(4)
+			s.runFor(20 * time.Second)
+			f.moveTo()
+			s.runFor(time.Minute)
+			s.wantQuietFor(time.Minute)
 		})
 	}
 }
@@ -112,6 +158,13 @@ func (s *script) wantAlertFor(d time.Duration) {
 	}
 }
 
+func (s *script) wantQuietFor(d time.Duration) {
+	s.t.Helper()
+	if quiet := s.runFor(d); quiet < d {
+		s.t.Errorf("an alert for %v of %v; at the end %q", d-quiet, d, titlesOf(s.findings))
+	}
+}
+
 func (s *script) rebootFor(node int, off time.Duration) {
 	s.Cordon(node, true)
 	s.After(5*time.Second, func() { s.powerOff(node) })
@@ -127,4 +180,22 @@ func lossBetween(share float64, one, other []int) sim.Fault {
 		a, b := p.Source.Node, p.Destination.Node
 		return sim.Verdict{Drop: !p.Row && (leads(a, b) || leads(b, a)) && random.Float64() < share}
 	}
+}
+
+// lossFrom drops a share of some packets from one node to another.
+func lossFrom(share float64, from, to int, isHit func(*sim.Packet) bool) sim.Fault {
+	random := rand.New(rand.NewPCG(5, 5))
+	return func(p *sim.Packet) sim.Verdict {
+		isOnTheWay := !p.Row && p.From().Node == from && p.To().Node == to
+		return sim.Verdict{Drop: isOnTheWay && isHit(p) && random.Float64() < share}
+	}
+}
+
+func nodesExcept(nodes int, except ...int) (list []int) {
+	for node := range nodes {
+		if !slices.Contains(except, node) {
+			list = append(list, node)
+		}
+	}
+	return list
 }

@@ -2,7 +2,8 @@
 //
 // Each signal, such as lost small packets, has a log of its events. A node, a zone or the cluster whose events exceed
 // the expected number beyond chance starts a search for the place that fits them best (fit.go). That place's events are
-// removed, and the search repeats (search.go). describe.go then says which share of which packets is hit.
+// removed, and the search repeats (search.go). parts.go looks for a heavier loss within a place. describe.go then says
+// which share of which packets is hit.
 //
 // Steady delays are also judged by the server's own baselines (delays.go). repair.go decides whether a fault has ended.
 package pool

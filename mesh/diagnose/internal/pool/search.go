@@ -47,6 +47,8 @@ type rise struct {
 	// expected is the harmless share. isPending is set until the rise has lasted and its place is clear.
 	expected  float64
 	isPending bool
+	// isPart is set if it was found within a wider fault, which would fit their events better.
+	isPart bool
 	// stated is the last statement about it, or nil. isPublished is set once it has been reported.
 	stated      *Fault
 	isPublished bool
@@ -198,7 +200,7 @@ func (s *search) follow(r *rise) {
 	if slices.Contains(s.found, r) {
 		return
 	}
-	if s.fits > 0 {
+	if s.fits > 0 && !r.isPart {
 		best := s.fit(r, true)
 		if best.isClear && !best.IsCluster() && !best.equal(r.Place) && !s.lacksOnlyUnprobed(best.Place, r) {
 			better := cmp.Or(s.opened(best.Place), s.tested(best.Place, r.Since))
@@ -233,6 +235,7 @@ func (s *search) keep(r *rise) {
 	times, rate := s.series(r)
 	probed := s.span(s.clockOf(r.Place).at(r.Since))
 	if chance.Excess(float64(len(times)), rate*probed) > stillLikely && !s.discardIfEnded(r) {
+		s.keepWorseParts(r)
 		s.claim(r)
 	}
 }
@@ -267,11 +270,16 @@ func (s *search) discardIfEnded(r *rise) bool {
 func (s *search) tested(p Place, since float64) *rise {
 	r := s.riseAt(p, s.floor(p, since))
 	if r != nil {
-		times, rate := s.series(r)
-		c := s.clockOf(p)
-		r.isPending = !s.test.Lasts(c.convert(nil, times), c.at(r.Since), s.now, rate) || !s.isCorroborated(r)
+		r.isPending = !s.lasts(r)
 	}
 	return r
+}
+
+// lasts reports whether a rise is more than one incident, or one agent's word.
+func (s *search) lasts(r *rise) bool {
+	times, rate := s.series(r)
+	c := s.clockOf(r.Place)
+	return s.test.Lasts(c.convert(nil, times), c.at(r.Since), s.now, rate) && s.isCorroborated(r)
 }
 
 // confirm reports whether a place has a rise, and lets it claim its events.
