@@ -228,6 +228,32 @@ func TestRules_GiveAProvenFilterOfUDPItsCheck(t *testing.T) {
 	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered && strings.Contains(f.Check, "'out udp") })
 }
 
+// netcheck test tells by these causes that only its own ports are closed.
+func TestRules_KeepTheCauseOfAProvenFilterOnAllNodes(t *testing.T) {
+	for want, tt := range map[causes.Cause]struct {
+		fails       [probe.Kinds]bool
+		isOnlyHosts bool
+	}{
+		causes.AgentPortBlocked: {[probe.Kinds]bool{probe.UDP: true, probe.MTU: true, probe.TCP: true}, true},
+		causes.UDPFiltered:      {[probe.Kinds]bool{probe.UDP: true, probe.MTU: true, probe.ICMP: true}, false},
+	} {
+		w := settledWorld(t, 3)
+		w.inject(fault{
+			path: func(from, to place) (effect, bool) {
+				isFiltered := from.node != to.node && (to.network == mesh.Host || !tt.isOnlyHosts)
+				return effect{fails: tt.fails, forth: true}, isFiltered
+			},
+			evidence: func(at place, s *evidence.Snapshot) {
+				if at.network == mesh.Host {
+					vanish(s, 400)
+				}
+			},
+		})
+		w.run(30 * time.Second)
+		w.findsOnly(func(f *Finding) bool { return f.Cause == want && strings.Contains(f.Detail, "Counters") })
+	}
+}
+
 func TestRules_TellDropsOfATunnelsOwnPacketsFromForwarding(t *testing.T) {
 	for byTunnel, want := range map[uint64]causes.Cause{0: causes.ForwardDropped, 600: causes.HostFirewallDrop} {
 		w, host := settledWorld(t, 5), place{sick, mesh.Host}

@@ -256,8 +256,8 @@ func patternFilterDrops(in *Input) *Result {
 	}
 	var v *Result
 	switch {
-	case !in.IsCluster():
-		v = in.filter()
+	case !in.IsCluster(), in.Cause == causes.AgentPortBlocked, in.Cause == causes.UDPFiltered:
+		v = in.filter() // on all nodes, these causes say more than the layer: applications may be unharmed
 	case in.Kind == causes.PodIngressBlocked: // counters do not tell a policy from a firewall
 		v = forwardDropsEverywhere(in)
 	}
