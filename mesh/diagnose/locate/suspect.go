@@ -49,7 +49,7 @@ type Suspect struct {
 	Measured *pool.Fault
 	// isConfirmed is set if pooled counts show its loss, so that no wider one accounts for it.
 	isConfirmed bool
-	Facts    Sample
+	Facts       Sample
 	// IsBesideSplit is set if a sampled mesh is split too. By chance, some of its nodes then have misleading votes.
 	IsBesideSplit bool
 }
