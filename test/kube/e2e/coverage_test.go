@@ -31,7 +31,8 @@ func gapsAreReported(t *testing.T, w *world) {
 	prints("matrix", "LIMITED  No DNS Service was found", true)
 
 	scaleDNS(0)(t, w, nil)
-	prints("check", "Requests from all nodes to 10.96.0.10:53", false)
+	prints("check", "failing: DNS is down", false)
+	prints("findings", "Requests from all nodes to 10.96.0.10:53", true)
 
 	scaleDNS(1)(t, w, nil)
 	configure("privileged", "kube-dns")
