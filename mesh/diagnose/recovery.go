@@ -153,6 +153,9 @@ func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
 	isAbsent := func(node string) bool { return r.Standings.OfNode(node).Has(standing.Absent) }
 	areAbsent := func(nodes []string) bool { return len(nodes) > 0 && locate.Count(nodes, isAbsent) == len(nodes) }
 	isRebooting := func(node string) bool {
+		if !isAbsent(node) { // a shutdown without a cordon shows first in its agents
+			return r.Standings.IsRestarting(node)
+		}
 		phase := r.View.Absences().Nodes[node].Phase
 		return phase == mesh.PhaseMaintenance || phase == mesh.PhaseJoining
 	}

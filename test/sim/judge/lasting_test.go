@@ -56,12 +56,7 @@ func TestJudge_AnAcceptedLossHidesNoLossOfOneDirection(t *testing.T) {
 			"requests at a rack": {rack, lossFrom(0.25, 3, 4, isRequest)},
 		} {
 			direct(t, fmt.Sprint(name, " of ", nodes), sim.Config{Nodes: nodes}, func(s *script) {
-				s.Break("accepted", tt.accepted)
-				s.runFor(100 * time.Second)
-				s.runFor(s.acceptAfter(0))
-				if len(s.entries) == 0 || s.runFor(2*time.Minute) < 2*time.Minute {
-					s.t.Fatalf("%q is not accepted by %+v", titlesOf(s.findings), s.entries)
-				}
+				s.breakAndAccept(tt.accepted, 2*time.Minute)
 				s.Break("further", tt.further)
 				s.t.Logf("it alerts after %v", s.runFor(3*time.Minute))
 				s.wantAlertFor(3 * time.Minute)
@@ -70,6 +65,53 @@ func TestJudge_AnAcceptedLossHidesNoLossOfOneDirection(t *testing.T) {
 				s.wantQuietFor(time.Minute)
 			})
 		}
+	}
+}
+
+func TestJudge_HeavierPairsDoNotHideEachOther(t *testing.T) {
+	direct(t, "three pairs", sim.Config{Nodes: 12}, func(s *script) {
+		s.breakAndAccept(sim.Loss(4, 0.03, 1), time.Minute)
+		for _, from := range []int{3, 2, 1} {
+			s.Break(fmt.Sprint("from ", from), lossFrom(0.15, from, 4, func(p *sim.Packet) bool { return !p.Reply }))
+		}
+		s.t.Logf("it alerts after %v", s.runFor(8*time.Minute))
+		s.wantAlertFor(3 * time.Minute)
+	})
+}
+
+// The pairs of the repaired node lost most within the accepted fault, but had a finding of their own.
+func TestJudge_ARepairBesideAnAcceptedLossBlamesNoHealthyNode(t *testing.T) {
+	for _, seed := range []uint64{7, 9, 12} {
+		direct(t, fmt.Sprint("seed ", seed), sim.Config{Nodes: 6}, func(s *script) {
+			s.breakAndAccept(lossBetween(0.03, []int{4, 5}, nodesExcept(6, 4, 5)), time.Minute)
+			s.Break("further", lossFrom(0.25, 3, 4, func(p *sim.Packet) bool { return !p.Reply }))
+			s.runFor(200 * time.Second)
+			s.Break("further", sim.Loss(3, 0.1, seed))
+			s.runFor(200 * time.Second)
+			s.Break("further", func(*sim.Packet) sim.Verdict { return sim.Verdict{} })
+			for range 200 {
+				s.runFor(time.Second)
+				for _, f := range s.findings {
+					if f.Counts() && slices.Contains(f.Location.Nodes, "node00") {
+						s.t.Fatalf("%q names %v", f.Title, f.Location.Nodes)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestJudge_AFindingWaitsForANodeThatShutsDownWithoutACordon(t *testing.T) {
+	for _, d := range []damage{deadTunnel, deadDNS} {
+		direct(t, d.name, sim.Config{Nodes: 6}, func(s *script) {
+			f := s.addFault(d, 2, 3, 4)
+			s.runFor(50 * time.Second)
+			s.powerOff(4)
+			s.After(200*time.Second, func() { s.Boot(4, sim.Startup{}) })
+			s.runFor(20 * time.Second)
+			f.moveTo(4)
+			s.wantAlertFor(5 * time.Minute)
+		})
 	}
 }
 
@@ -155,6 +197,17 @@ func (s *script) wantAlertFor(d time.Duration) {
 	s.t.Helper()
 	if quiet := s.runFor(d); quiet > 0 {
 		s.t.Errorf("no alert for %v of %v", quiet, d)
+	}
+}
+
+// breakAndAccept adds a fault, accepts its finding, and checks for some time that no alert is left.
+func (s *script) breakAndAccept(f sim.Fault, quiet time.Duration) {
+	s.t.Helper()
+	s.Break("accepted", f)
+	s.runFor(100 * time.Second)
+	s.runFor(s.acceptAfter(0))
+	if len(s.entries) == 0 || s.runFor(quiet) < quiet {
+		s.t.Fatalf("%q is not accepted by %+v", titlesOf(s.findings), s.entries)
 	}
 }
 

@@ -68,6 +68,9 @@ func (r *Round) noteRestarts() {
 	}
 }
 
+// IsRestarting reports whether an agent of a node stops or starts.
+func (r *Round) IsRestarting(node string) bool { return r.restarting[node] }
+
 // AreRestarting reports whether agents stop or start on so many of some nodes, or of all nodes, that a fault of the
 // former may show in another pattern or not at all.
 func (r *Round) AreRestarting(nodes []string) bool {
