@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -12,6 +13,8 @@ type pageScore struct {
 	mu     sync.Mutex
 	played int
 	noisy  []uint64
+	// ofOneKey counts the noisy seeds whose alerts are those of one finding, after a pause or with another severity.
+	ofOneKey int
 }
 
 func (p *pageScore) add(s *script) {
@@ -25,12 +28,33 @@ func (p *pageScore) add(s *script) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.played++
-	if len(s.pages) > allowed {
-		p.noisy = append(p.noisy, s.seed)
+	if len(s.pages) <= allowed {
+		return
+	}
+	p.noisy = append(p.noisy, s.seed)
+	key, _, _ := strings.Cut(s.pages[0], "{")
+	if !slices.ContainsFunc(s.pages, func(page string) bool { return !strings.HasPrefix(page, key) }) {
+		p.ofOneKey++
 	}
 }
 
 func (p *pageScore) report(t *testing.T) {
 	slices.Sort(p.noisy)
 	t.Logf("%d of %d seeds with one fault page too often: %v", len(p.noisy), p.played, p.noisy)
+	t.Logf("%d of these page for one finding only", p.ofOneKey)
+}
+
+// In these seeds a fault wanders over nodes (186, 950, 1130), pairs (248) or diagnoses (85), spreads to a node that
+// flaps (1316, 1375), or comes and goes (1543, 1945).
+func TestJudge_AnUnsteadyFaultOpensNoFurtherFinding(t *testing.T) {
+	seeds := []uint64{85, 186, 248, 950, 1130, 1316, 1375, 1543, 1945}
+	var score pageScore
+	t.Cleanup(func() {
+		if len(score.noisy) > 0 {
+			t.Errorf("the seeds %v page too often", score.noisy)
+		}
+	})
+	for _, seed := range seeds {
+		playSeed(t, seed, &score)
+	}
 }

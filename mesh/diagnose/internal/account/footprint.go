@@ -73,7 +73,7 @@ func (f *Footprint) sharedPlace(o *Footprint) float64 {
 
 // Includes reports whether all of another footprint lies in this one, in either direction of its paths.
 func (f *Footprint) Includes(o *Footprint) bool {
-	return f.Overlap(o) > Touching && f.IncludesKindsOf(o) && f.includesPlaceOf(o)
+	return f.Overlap(o) > Touching && f.IncludesKindsOf(o) && f.IncludesPlaceOf(o)
 }
 
 // IncludesKindsOf reports whether another footprint has no further kind of path.
@@ -81,7 +81,8 @@ func (f *Footprint) IncludesKindsOf(o *Footprint) bool {
 	return (f.Kinds | f.Kinds.Reversed() | accept.Local).Includes(o.Kinds)
 }
 
-func (f *Footprint) includesPlaceOf(o *Footprint) bool {
+// IncludesPlaceOf reports whether another footprint, which overlaps this one, has no further place.
+func (f *Footprint) IncludesPlaceOf(o *Footprint) bool {
 	switch {
 	case len(f.Nodes) == 0:
 		return true

@@ -88,7 +88,7 @@ func excess(f *finding.Failure, expected float64) float64 {
 	return f.Probes * divergence
 }
 
-// canCause reports whether a source loses the packets that the paths of a target lose, in about that share.
-func canCause(s Source, t *target) bool {
+// CanCause reports whether a source loses the packets that the paths of a target lose, in about that share.
+func CanCause(s Source, t *target) bool {
 	return excess(&t.Failure, expectedShare(&s.Impact, &t.Failure)) < significant
 }

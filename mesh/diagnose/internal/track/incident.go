@@ -46,6 +46,7 @@ type incident struct {
 	// milder runs while the finding is less severe than its labels.
 	milder debounce.Debounce
 	series
+	variation
 }
 
 func (in *incident) attach(a *alert) { in.alert, a.incident = a, in }

@@ -34,18 +34,28 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
 		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
 	switch {
-	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), t.awaitsIncident(a, l), t.awaitsOutage(a):
-	case t.isDoubtful(a, l, r):
+	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), a.awaitsBoot(l), t.awaitsIncident(a, l), t.awaitsOutage(a):
+	case t.isDoubtful(a, l, r), t.isTrace(a, l):
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
 		// Results take a while to show that the fault has moved. Without them, the incident keeps its own nodes.
-		if r.observe(l.alert) != Unobserved || t.now.Sub(l.alert.seen) >= spreading {
+		if t.now.Sub(l.alert.seen) >= spreading {
 			t.fire(a, c, link{})
 		}
 	default:
 		t.fire(a, c, l)
 	}
 	a.dropView()
+}
+
+// admits reports whether a candidate would join or continue the incident, and not open one.
+func (l link) admits(c *finding.Candidate) bool {
+	return l.relation >= spread && l.relation != successor && l.takes(c)
+}
+
+// belongsToIncident reports whether an alert would fire in an incident that is open already.
+func (t *Tracker) belongsToIncident(a *alert, l link) bool {
+	return l.admits(&a.Candidate) || t.heldFor(a).incident != nil
 }
 
 // hasLeft reports whether the fault of an incident is gone from its nodes, perhaps only for a while, or these make room
@@ -127,21 +137,10 @@ func (t *Tracker) hasLasted(a *alert) bool {
 	return overdue >= settling || overdue >= 0 && t.now.Sub(t.changed) >= settled
 }
 
-// awaitsIncident reports whether more time will tell what an alert is to an open incident: a node that returns has its
-// network part by part, and an experiment may show that a further node has the incident's cause.
-func (t *Tracker) awaitsIncident(a *alert, l link) bool {
-	if l.relation == beside && l.alert.Kind == causes.NodeDown && len(l.members) == 0 && a.Class == l.alert.Class {
-		return a.observed.Level < booting
-	}
-	if !a.IsTesting || a.observed.Level >= a.For+finding.Deadline {
-		return false
-	}
-	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
-		proven := a.Candidate
-		proven.Cause = in.alert.Cause
-		return in.isFiring() && a.Cause != proven.Cause &&
-			t.relate(in, &proven, footprintOf(&proven)).relation == spread
-	})
+// awaitsBoot reports whether an alert may be about a node that returns, and has its network part by part.
+func (a *alert) awaitsBoot(l link) bool {
+	return l.relation == beside && l.alert.Kind == causes.NodeDown && len(l.members) == 0 && a.Class == l.alert.Class &&
+		a.observed.Level < booting
 }
 
 // awaitsOutage reports whether requests fail at the nodes of an outage that restarts keep from being observed. Once it
@@ -186,7 +185,7 @@ func (in *incident) mayHavePathsOf(c *finding.Candidate) bool {
 // fire lets an alert that has lasted join, continue or succeed the incident that it is linked to, or open one.
 func (t *Tracker) fire(a *alert, c *finding.Candidate, l link) {
 	delete(t.pending, c.Key)
-	if l.relation >= spread && l.relation != successor && len(l.members) > 0 && l.takes(c) {
+	if l.admits(c) && len(l.members) > 0 {
 		l.members, l.grown, l.hasJoined = append(l.members, c), t.now, true
 		l.count, l.first = 1, l.latest // the further node's fault has not occurred before
 		return

@@ -29,8 +29,7 @@ type series struct {
 // earlierOccurrence returns the incident whose fault has returned with a new alert, perhaps at another node. One that
 // is still open comes first.
 func (t *Tracker) earlierOccurrence(a *alert) link {
-	isHeld := func(in *incident) bool { return in.isOpen && in.mayReturn() }
-	if l := t.closest(&a.Candidate, isHeld); l.relation == spread || l.relation >= successor && l.isResumedBy(a) {
+	if l := t.heldFor(a); l.incident != nil {
 		return l
 	}
 	l := t.closest(&a.Candidate, (*incident).mayReturn)
@@ -39,6 +38,15 @@ func (t *Tracker) earlierOccurrence(a *alert) link {
 		return l
 	case l.incident != nil && slices.Equal(a.Nodes, l.alert.Nodes):
 		l.isOver = l.alert.Class == a.Class
+	}
+	return link{}
+}
+
+// heldFor returns the incident that has stayed open for the next occurrence of an alert's fault, if there is one.
+func (t *Tracker) heldFor(a *alert) link {
+	isHeld := func(in *incident) bool { return in.isOpen && in.mayReturn() }
+	if l := t.closest(&a.Candidate, isHeld); l.relation == spread || l.relation >= successor && l.isResumedBy(a) {
+		return l
 	}
 	return link{}
 }

@@ -105,7 +105,21 @@ func (t *Tracker) relate(in *incident, c *finding.Candidate, f *account.Footprin
 
 // mayReach reports whether a candidate at other nodes may be the fault of an incident.
 func (t *Tracker) mayReach(in *incident, c *finding.Candidate) bool {
-	return t.now.Sub(in.grown) < growing && inhibit.MayGroup(&in.alert.Candidate, c) || t.isInherited(in, c)
+	was := &in.alert.Candidate
+	isAlike := inhibit.MayGroup(was, c) || mayFollow(was, c)
+	return t.now.Sub(in.grown) < growing && isAlike || t.isInherited(in, c)
+}
+
+// mayFollow reports whether two diagnoses fail the same probes in the same way, at other nodes or at pairs with one
+// node in common. No finding can name both, but one may follow the other in an incident.
+func mayFollow(was, is *finding.Candidate) bool {
+	arePairs := was.Location.Scope == locate.ScopePair && is.Location.Scope == locate.ScopePair
+	isNear := IsOfNodes(was) && IsOfNodes(is) || arePairs && finding.Intersect(was.Location.Nodes, is.Location.Nodes)
+	hasSameClass := was.Class == is.Class && was.Class < locate.Lossy && !was.Key.Topic.IsAboutAgents()
+	hasSameSymptom := hasSameClass && was.Location.Network == is.Location.Network &&
+		slices.Equal(was.Extent.Probes, is.Extent.Probes) && was.Extent.IsSilent == is.Extent.IsSilent
+	mayShareCause := was.Cause == is.Cause || max(was.Proof, is.Proof) < causes.Shown
+	return isNear && hasSameSymptom && mayShareCause && was.Accepted == nil && is.Accepted == nil
 }
 
 // relateOverlapping compares the diagnoses of two footprints that overlap. isKnown is set if the candidate's key has

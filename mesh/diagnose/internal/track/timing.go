@@ -29,6 +29,9 @@ const (
 	growing = 5 * time.Minute
 	// moving is how long a fault that has gone from node to node may take to show at the next one.
 	moving = time.Minute
+	// unsteady is for how long after it has eased a fault counts as one that comes and goes. A smaller one of its kind
+	// then waits partialSight longer.
+	unsteady, partialSight = time.Minute, 15 * time.Second
 	// inheriting is how long after its creation a node may take to show a fault that it has from its pool.
 	inheriting = 20 * time.Minute
 	// booting is how long the network of a node or an agent that was down takes to come up.

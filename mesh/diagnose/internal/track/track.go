@@ -7,7 +7,8 @@
 //     assign.go lets those with the incident's diagnosis stand for it; several of them are one fault on several nodes.
 //  2. open.go debounces the others. One that has lasted joins an incident as a further node, continues it as its next
 //     stage, succeeds it as another fault, or opens a new one. recurrence.go reopens that of a fault that returns, and
-//     interrupted.go adds up occurrences that are each too short.
+//     interrupted.go adds up occurrences that are each too short. unsteady.go holds back what may be a part of a fault
+//     that comes and goes, spreads or moves.
 //  3. revise.go lets the candidates of an incident change its text, slowly.
 //  4. close.go observes the footprint of an incident without a candidate. It ends once that is repaired or removed, and
 //     merges if another incident has become about the same fault. Otherwise it stays open.
@@ -298,6 +299,7 @@ func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
 func (t *Tracker) follow(in *incident, r *Round) {
 	a, c := in.alert, r.Explained.Group(in.members)
 	isNew := a.entered.Equal(t.now)
+	t.noteVariation(in, c)
 	a.seen, a.Key = t.now, c.Key
 	a.observed.Observe(true, t.now, debounce.Slow)
 	if !a.paused.IsZero() && c.Kind == a.Kind {

@@ -1,0 +1,86 @@
+package track
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/account"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/locate"
+)
+
+// This file has the faults that come and go, spread or move. Their paths fail and recover at different moments, so
+// parts of such a fault look like further faults.
+
+// variation is how an incident's fault has changed of late.
+type variation struct {
+	// eased is the last round in which fewer of its paths failed than before, or it returned after a pause.
+	eased time.Time
+	// widest is its largest recent footprint, and wide when that last failed.
+	widest account.Footprint
+	wide   time.Time
+}
+
+// noteVariation takes the candidate of a round before the incident's alert does. It skips a loss, which varies by
+// chance.
+func (t *Tracker) noteVariation(in *incident, c *finding.Candidate) {
+	a := in.alert
+	if a.Class >= locate.Lossy {
+		return
+	}
+	hasReturned := a.seen.Before(t.lastRound) || a.entered.Equal(t.now) && in.hold > 0
+	if hasReturned || c.Weight < a.Weight || c.Class > a.Class {
+		in.eased = t.now
+	}
+	f := footprintOf(c)
+	if t.now.Sub(in.wide) >= unsteady || f.IncludesPlaceOf(&in.widest) || !in.widest.IncludesPlaceOf(f) {
+		in.widest, in.wide = *f, t.now
+	}
+	in.widest.Kinds |= f.Kinds
+}
+
+// awaitsIncident reports whether an alert may yet turn out to be the fault of an open incident, at a further node.
+// That is at first seen in part, its cause is proven later, and the last node may not have recovered.
+func (t *Tracker) awaitsIncident(a *alert, l link) bool {
+	if t.belongsToIncident(a, l) {
+		return false
+	}
+	waited := a.observed.Level - a.For
+	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
+		if !in.isOpen || !in.mayBecomeLike(&a.Candidate) {
+			return false
+		}
+		isGrowing := t.now.Sub(in.grown) < growing
+		isUnsteady := t.now.Sub(in.eased) < unsteady || isGrowing && in.grown.After(in.opened)
+		if isUnsteady && 2*a.Weight <= in.alert.peak {
+			return waited < partialSight
+		}
+		return (isGrowing && a.IsTesting || t.now.Sub(in.eased) < closing) && waited < finding.Deadline
+	})
+}
+
+// mayBecomeLike reports whether a candidate has the symptom of an alerting incident, and no proof of another cause.
+func (in *incident) mayBecomeLike(c *finding.Candidate) bool {
+	a := in.alert
+	hasOwnCause := c.Proof == causes.Shown && c.Cause != a.Cause
+	isAlike := c.Class == a.Class && c.Class != locate.Fine && finding.GroupKind(c.Kind) == finding.GroupKind(a.Kind)
+	return isAlike && !hasOwnCause && a.Accepted == nil && !a.IsMilderThan(c)
+}
+
+// isTrace reports whether an alert may be what a fault that comes and goes does to its own paths: some of them have
+// not recovered yet, and their counts add up to a loss.
+func (t *Tracker) isTrace(next *alert, l link) bool {
+	c := &next.Candidate
+	if c.Class == locate.Fine || c.Proof == causes.Shown || t.belongsToIncident(next, l) {
+		return false
+	}
+	f := footprintOf(c)
+	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
+		a := in.alert
+		comesAndGoes := t.now.Sub(in.eased) < unsteady && t.now.Sub(a.seen) < in.hold+recovery
+		return in.isOpen && comesAndGoes && a.Class < locate.Lossy && a.Accepted == nil && !a.isExceededBy(c) &&
+			in.widest.Includes(f) && inhibit.CanCause(a.source(), c)
+	})
+}
