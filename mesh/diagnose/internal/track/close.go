@@ -73,7 +73,7 @@ func (t *Tracker) standIn(in *incident, r *Round) (found *incident, isCovered bo
 	a := in.alert
 	for _, by := range t.incidents {
 		c := &by.alert.Candidate
-		if !by.isObserved(t.now) || !mayStandIn(c, &a.Candidate) {
+		if !by.isObserved(t.now) || !mayStandIn(c, &a.Candidate) || in.openedInPauseOf(by) {
 			continue
 		}
 		explains := func(key finding.Key) bool { return r.Explained[key] != key && t.byKey[r.Explained[key]] == by }

@@ -144,7 +144,8 @@ func (in *incident) followLabels(now time.Time) {
 func (in *incident) hasSpreadTo(c *finding.Candidate) bool {
 	isNamed := c.Labels().Node != "" && finding.Subset(c.Location.Nodes, []string{in.labels.Node, in.labels.Peer})
 	// A pair may turn out to be the fault of one of its nodes, and the reverse.
-	isRelocated := c.Location.Scope == locate.ScopePair && slices.Contains(c.Location.Nodes, in.labels.Node)
+	isRelocated := c.Location.Scope == locate.ScopePair && in.labels.Peer == "" &&
+		slices.Contains(c.Location.Nodes, in.labels.Node)
 	isInherited := len(in.heirs) > 0 && slices.Equal(c.Location.Nodes, in.heirs)
 	return in.labels.Node != "" && !isNamed && !isRelocated && !isInherited
 }

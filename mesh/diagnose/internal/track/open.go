@@ -31,6 +31,9 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 		t.pending[c.Key] = a
 	}
 	a.follow(c, t.now)
+	if t.heldFor(a).relation == same { // its own incident awaits it, so it is no stage of another one
+		l = link{}
+	}
 	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
 		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
 	switch {
@@ -39,7 +42,7 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
 		// Results take a while to show that the fault has moved. Without them, the incident keeps its own nodes.
-		if t.now.Sub(l.alert.seen) >= spreading {
+		if max(t.now.Sub(l.alert.seen), t.now.Sub(a.began)) >= spreading {
 			t.fire(a, c, link{})
 		}
 	default:

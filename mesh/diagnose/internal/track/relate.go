@@ -110,16 +110,25 @@ func (t *Tracker) mayReach(in *incident, c *finding.Candidate) bool {
 	return t.now.Sub(in.grown) < growing && isAlike || t.isInherited(in, c)
 }
 
-// mayFollow reports whether two diagnoses fail the same probes in the same way, at other nodes or at pairs with one
-// node in common. No finding can name both, but one may follow the other in an incident.
+// mayFollow reports whether two diagnoses may be one fault at other nodes, or at pairs with one node in common. No
+// finding can name both, but one may follow the other in an incident.
 func mayFollow(was, is *finding.Candidate) bool {
-	arePairs := was.Location.Scope == locate.ScopePair && is.Location.Scope == locate.ScopePair
-	isNear := IsOfNodes(was) && IsOfNodes(is) || arePairs && finding.Intersect(was.Location.Nodes, is.Location.Nodes)
-	hasSameClass := was.Class == is.Class && was.Class < locate.Lossy && !was.Key.Topic.IsAboutAgents()
-	hasSameSymptom := hasSameClass && was.Location.Network == is.Location.Network &&
-		slices.Equal(was.Extent.Probes, is.Extent.Probes) && was.Extent.IsSilent == is.Extent.IsSilent
 	mayShareCause := was.Cause == is.Cause || max(was.Proof, is.Proof) < causes.Shown
-	return isNear && hasSameSymptom && mayShareCause && was.Accepted == nil && is.Accepted == nil
+	if !mayShareCause || !failSameProbes(was, is) || was.Accepted != nil || is.Accepted != nil {
+		return false
+	}
+	old, now := was.Extent.Paths, is.Extent.Paths
+	if was.Location.Scope == locate.ScopePair && is.Location.Scope == locate.ScopePair {
+		return finding.Intersect(was.Location.Nodes, is.Location.Nodes) && (old == now || old == now.Reversed())
+	}
+	return IsOfNodes(was) && IsOfNodes(is) && old == now
+}
+
+// failSameProbes reports whether two diagnoses of paths lose all probes of the same kinds.
+func failSameProbes(a, b *finding.Candidate) bool {
+	return a.Class == b.Class && a.Class < locate.Lossy && !a.Key.Topic.IsAboutAgents() &&
+		a.Location.Network == b.Location.Network && a.Extent.IsSilent == b.Extent.IsSilent &&
+		slices.Equal(a.Extent.Probes, b.Extent.Probes)
 }
 
 // relateOverlapping compares the diagnoses of two footprints that overlap. isKnown is set if the candidate's key has

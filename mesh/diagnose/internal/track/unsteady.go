@@ -1,6 +1,7 @@
 package track
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,18 +70,24 @@ func (in *incident) mayBecomeLike(c *finding.Candidate) bool {
 	return isAlike && !hasOwnCause && a.Accepted == nil && !a.IsMilderThan(c)
 }
 
+// openedInPauseOf reports whether an incident opened between two occurrences of another one's fault, which then only
+// hides it.
+func (in *incident) openedInPauseOf(other *incident) bool {
+	return other.hold > 0 && other.opened.Before(in.opened) && other.latest.After(in.opened)
+}
+
 // isTrace reports whether an alert may be what a fault that comes and goes does to its own paths: some of them have
-// not recovered yet, and their counts add up to a loss.
+// not recovered yet, and their counts add up to a loss. What still fails in a pause of that fault is another one.
 func (t *Tracker) isTrace(next *alert, l link) bool {
 	c := &next.Candidate
 	if c.Class == locate.Fine || c.Proof == causes.Shown || t.belongsToIncident(next, l) {
 		return false
 	}
-	f := footprintOf(c)
+	f, supported := footprintOf(c), cmp.Or(c.Supported, t.now)
 	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
 		a := in.alert
-		comesAndGoes := t.now.Sub(in.eased) < unsteady && t.now.Sub(a.seen) < in.hold+recovery
-		return in.isOpen && comesAndGoes && a.Class < locate.Lossy && a.Accepted == nil && !a.isExceededBy(c) &&
+		isUnsteady := in.isOpen && a.Class < locate.Lossy && t.now.Sub(in.eased) < unsteady
+		return isUnsteady && supported.Sub(in.wide) <= lastPaths && a.Accepted == nil && !a.isExceededBy(c) &&
 			in.widest.Includes(f) && inhibit.CanCause(a.source(), c)
 	})
 }
