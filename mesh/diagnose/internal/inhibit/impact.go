@@ -88,7 +88,17 @@ func excess(f *finding.Failure, expected float64) float64 {
 	return f.Probes * divergence
 }
 
-// CanCause reports whether a source loses the packets that the paths of a target lose, in about that share.
-func CanCause(s Source, t *target) bool {
+// canCause reports whether a source loses the packets that the paths of a target lose, in about that share.
+func canCause(s Source, t *target) bool {
 	return excess(&t.Failure, expectedShare(&s.Impact, &t.Failure)) < significant
+}
+
+// BlocksProbesOf reports whether a fault loses all packets of a kind that explains another one. The partial losses of
+// its paths do not count, since they may be the other fault's.
+func BlocksProbesOf(fault, other *finding.Candidate) bool {
+	var blocked finding.Impact
+	for k, loss := range fault.Impact.Loss {
+		blocked.Loss[k] = allIf(loss == 1)
+	}
+	return expectedShare(&blocked, &other.Failure) == 1
 }

@@ -65,7 +65,7 @@ var table = [...][]rule{
 		{
 			source:  isConclusive,
 			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
-			overlap: func(s Source, t *target) bool { return isMilder(s, t) && CanCause(s, t) && coversNodes(s, t) },
+			overlap: func(s Source, t *target) bool { return isMilder(s, t) && canCause(s, t) && coversNodes(s, t) },
 		},
 		// Behind a firewall that admits nothing new, established flows end peer by peer, and the tunnel is blocked too.
 		{
@@ -111,7 +111,7 @@ var table = [...][]rule{
 				return s.Suspect.Scope == locate.ScopeCluster && s.Kind == causes.ProtocolBlocked && !s.IsPartial
 			},
 			target:  func(t *target) bool { return t.Class == locate.TCPOnly && isLocalPathFault(t) && isUnproven(t) },
-			overlap: func(s Source, t *target) bool { return s.Class == t.Class && CanCause(s, t) },
+			overlap: func(s Source, t *target) bool { return s.Class == t.Class && canCause(s, t) },
 		},
 	}, sideEffects...),
 
@@ -131,7 +131,7 @@ var table = [...][]rule{
 			target: func(t *target) bool { return isUnproven(t) && t.Class != locate.Unreachable && len(t.Nodes) > 1 },
 			overlap: func(s Source, t *target) bool {
 				hidesFault := s.Accepted != nil && t.Class == locate.Lossy // no other alert would be left
-				return !hidesFault && fitsInto(s, t) && CanCause(s, t) && finding.Subset(s.Nodes, t.Nodes)
+				return !hidesFault && fitsInto(s, t) && canCause(s, t) && finding.Subset(s.Nodes, t.Nodes)
 			},
 		},
 	},
@@ -198,7 +198,7 @@ var sideEffects = []rule{
 	{
 		source:  func(s Source) bool { return s.Kind == causes.MTUBlackhole || s.Kind == causes.MTUMismatch },
 		target:  func(t *target) bool { return t.Class == locate.TCPOnly && t.Proof != causes.Shown },
-		overlap: func(s Source, t *target) bool { return CanCause(s, t) && coversNodes(s, t) },
+		overlap: func(s Source, t *target) bool { return canCause(s, t) && coversNodes(s, t) },
 	},
 }
 
@@ -257,9 +257,9 @@ func isAsSevere(s Source, t *target) bool {
 		return false
 	}
 	if s.Suspect.IsIntermittent {
-		return t.Severity != causes.Critical && s.Accepted == nil || CanCause(s, t)
+		return t.Severity != causes.Critical && s.Accepted == nil || canCause(s, t)
 	}
-	return s.Class <= t.Class && CanCause(s, t)
+	return s.Class <= t.Class && canCause(s, t)
 }
 
 func isMilder(s Source, t *target) bool     { return s.Class < t.Class && t.Class < locate.Fine }

@@ -88,6 +88,6 @@ func (t *Tracker) isTrace(next *alert, l link) bool {
 		a := in.alert
 		isUnsteady := in.isOpen && a.Class < locate.Lossy && t.now.Sub(in.eased) < unsteady
 		return isUnsteady && supported.Sub(in.wide) <= lastPaths && a.Accepted == nil && !a.isExceededBy(c) &&
-			in.widest.Includes(f) && inhibit.CanCause(a.source(), c)
+			in.widest.Includes(f) && inhibit.BlocksProbesOf(&a.Candidate, c)
 	})
 }
