@@ -31,14 +31,15 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 		t.pending[c.Key] = a
 	}
 	a.follow(c, t.now)
-	if t.heldFor(a).relation == same { // its own incident awaits it, so it is no stage of another one
+	held := t.heldFor(a)
+	if held.relation == same { // its own incident awaits it, so it is no stage of another one
 		l = link{}
 	}
-	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
-		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
+	wouldOpen := held.incident == nil && !l.admits(c)
 	switch {
-	case !t.hasLasted(a), awaitsFirstRow, t.isDelayed(c), a.awaitsBoot(l), t.awaitsIncident(a, l), t.awaitsOutage(a):
-	case t.isDoubtful(a, l, r), t.isTrace(a, l):
+	case !t.hasLasted(a), a.awaitsFirstRow(r), t.isDelayed(c), a.awaitsBoot(l), t.awaitsOutage(a),
+		wouldOpen && t.awaitsIncident(a):
+	case t.isDoubtful(a, l, r), wouldOpen && t.mayBeRemnant(c):
 		a.restartWait(t.now)
 	case l.relation == spread && len(l.members) == 0 && !t.hasLeft(l.incident, c, r):
 		// Results take a while to show that the fault has moved. Without them, the incident keeps its own nodes.
@@ -54,11 +55,6 @@ func (t *Tracker) consider(c *finding.Candidate, r *Round) {
 // admits reports whether a candidate would join or continue the incident, and not open one.
 func (l link) admits(c *finding.Candidate) bool {
 	return l.relation >= spread && l.relation != successor && l.takes(c)
-}
-
-// belongsToIncident reports whether an alert would fire in an incident that is open already.
-func (t *Tracker) belongsToIncident(a *alert, l link) bool {
-	return l.admits(&a.Candidate) || t.heldFor(a).incident != nil
 }
 
 // hasLeft reports whether the fault of an incident is gone from its nodes, perhaps only for a while, or these make room
@@ -138,6 +134,12 @@ func (t *Tracker) hasLasted(a *alert) bool {
 		return overdue >= finding.Deadline
 	}
 	return overdue >= settling || overdue >= 0 && t.now.Sub(t.changed) >= settled
+}
+
+// awaitsFirstRow reports whether an alert has no cause, and the first report of its node may yet give one.
+func (a *alert) awaitsFirstRow(r *Round) bool {
+	return a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
+		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
 }
 
 // awaitsBoot reports whether an alert may be about a node that returns, and has its network part by part.

@@ -44,10 +44,7 @@ func (t *Tracker) noteVariation(in *incident, c *finding.Candidate) {
 
 // awaitsIncident reports whether an alert may yet turn out to be the fault of an open incident, at a further node.
 // That is at first seen in part, its cause is proven later, and the last node may not have recovered.
-func (t *Tracker) awaitsIncident(a *alert, l link) bool {
-	if t.belongsToIncident(a, l) {
-		return false
-	}
+func (t *Tracker) awaitsIncident(a *alert) bool {
 	waited := a.observed.Level - a.For
 	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
 		if !in.isOpen || !in.mayBecomeLike(&a.Candidate) {
@@ -76,11 +73,10 @@ func (in *incident) openedInPauseOf(other *incident) bool {
 	return other.hold > 0 && other.opened.Before(in.opened) && other.latest.After(in.opened)
 }
 
-// isTrace reports whether an alert may be what a fault that comes and goes does to its own paths: some of them have
+// mayBeRemnant reports whether a candidate may be what a fault that comes and goes leaves on its own paths: some have
 // not recovered yet, and their counts add up to a loss. What still fails in a pause of that fault is another one.
-func (t *Tracker) isTrace(next *alert, l link) bool {
-	c := &next.Candidate
-	if c.Class == locate.Fine || c.Proof == causes.Shown || t.belongsToIncident(next, l) {
+func (t *Tracker) mayBeRemnant(c *finding.Candidate) bool {
+	if c.Class == locate.Fine || c.Proof == causes.Shown {
 		return false
 	}
 	f, supported := footprintOf(c), cmp.Or(c.Supported, t.now)
