@@ -13,7 +13,7 @@
 # env: REGISTRY - the registry of both images, such as registry.example.org/team; an image name
 #      with a slash ignores it
 # env: SERVER_IMAGE_NAME, AGENT_IMAGE_NAME - images        [netchecker-server, netchecker-agent]
-# env: IMAGE_TAG - the tag of both images                                          [v2.4.0]
+# env: IMAGE_TAG - the tag of both images                                          [v3.0.0]
 # env: SERVER_IMAGE_TAG, AGENT_IMAGE_TAG - or one for each                         [IMAGE_TAG]
 # env: PULL_SECRETS - Secrets in NS for the registry, separated by commas
 # env: PLATFORM - kubernetes, openshift or gke-autopilot            [openshift if its API is there]
@@ -89,7 +89,7 @@ AGENT_REPORT_INTERVAL=${AGENT_REPORT_INTERVAL:-60}
 REGISTRY=${REGISTRY-}
 SERVER_IMAGE_NAME=${SERVER_IMAGE_NAME:-netchecker-server}
 AGENT_IMAGE_NAME=${AGENT_IMAGE_NAME:-netchecker-agent}
-IMAGE_TAG=${IMAGE_TAG:-v2.4.0}
+IMAGE_TAG=${IMAGE_TAG:-v3.0.0}
 SERVER_IMAGE_TAG=${SERVER_IMAGE_TAG:-$IMAGE_TAG}
 AGENT_IMAGE_TAG=${AGENT_IMAGE_TAG:-$IMAGE_TAG}
 PULL_SECRETS=${PULL_SECRETS:-}
@@ -180,7 +180,7 @@ check() {
         matches $name '[a-z0-9]([-._:/a-z0-9]*[a-z0-9])?' "the name of an image without its tag, such as registry.example.org:5000/netchecker-server"
     done
     for name in IMAGE_TAG SERVER_IMAGE_TAG AGENT_IMAGE_TAG; do
-        matches $name '[A-Za-z0-9_][-._A-Za-z0-9]{0,127}(@sha256:[0-9a-f]{64})?' "a tag such as v2.4.0, with or without @sha256:DIGEST"
+        matches $name '[A-Za-z0-9_][-._A-Za-z0-9]{0,127}(@sha256:[0-9a-f]{64})?' "a tag such as v3.0.0, with or without @sha256:DIGEST"
     done
     for name in PURGE HOST_AGENTS MON_WATCHDOG NODE_CONDITIONS ALLOW_OLD_AGENTS WEB_CONFIG_TLS; do
         matches $name 'true|false' "true or false"

@@ -6,11 +6,11 @@ import (
 )
 
 // Release is the version of this tree.
-const Release = "v2.4.0"
+const Release = "v3.0.0"
 
 var versionForm = regexp.MustCompile(`^v\d+\.\d+`)
 
-// Version is what -version and the build_info metric say: the release and the commit, as in v2.4.0+0123abcd. The linker
+// Version is what -version and the build_info metric say: the release and the commit, as in v3.0.0+0123abcd. The linker
 // stamps either the commit or a whole version. Without a stamp, the commit is the one that the Go toolchain recorded.
 func Version(stamped string) string {
 	if versionForm.MatchString(stamped) {

@@ -57,7 +57,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: netchecker-agent
-          image: netchecker-agent:v2.4.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
+          image: netchecker-agent:v3.0.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
           args:
             - -v=5

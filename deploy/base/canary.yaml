@@ -67,7 +67,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: netchecker-canary
-              image: netchecker-agent:v2.4.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
+              image: netchecker-agent:v3.0.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
               imagePullPolicy: IfNotPresent
               args:
                 - -canary=3m

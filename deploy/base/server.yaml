@@ -84,7 +84,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: netchecker-server
-          image: netchecker-server:v2.4.0 # deploy.sh: image: ${SERVER_IMAGE_NAME}:${SERVER_IMAGE_TAG}
+          image: netchecker-server:v3.0.0 # deploy.sh: image: ${SERVER_IMAGE_NAME}:${SERVER_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
           args:
             - -v=5

@@ -11,9 +11,9 @@ import (
 var (
 	registry   = ""
 	serverName = "netchecker-server"
-	serverTag  = "v2.4.0"
+	serverTag  = "v3.0.0"
 	agentName  = "netchecker-agent"
-	agentTag   = "v2.4.0"
+	agentTag   = "v3.0.0"
 )
 
 // Image is a name and a tag. The tag may end in @sha256:DIGEST.

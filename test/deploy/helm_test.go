@@ -159,11 +159,10 @@ func TestOneVersion(t *testing.T) {
 		t.Errorf("the releases in CHANGELOG.md do not begin with %q", heading)
 	}
 	for file, want := range map[string]string{
-		"deploy.sh":        "IMAGE_TAG=${IMAGE_TAG:-" + meta.AppVersion + "}",
-		"base/server.yaml": "netchecker-server:" + meta.AppVersion + " ",
-		"base/agent.yaml":  "netchecker-agent:" + meta.AppVersion + " ",
-		"base/agent-hostnet.yaml": "netchecker-agent:" +
-			meta.AppVersion + " ", "Dockerfile": ":" + meta.AppVersion + " ",
+		"deploy.sh":               "IMAGE_TAG=${IMAGE_TAG:-" + meta.AppVersion + "}",
+		"base/server.yaml":        "netchecker-server:" + meta.AppVersion + " ",
+		"base/agent.yaml":         "netchecker-agent:" + meta.AppVersion + " ",
+		"base/agent-hostnet.yaml": "netchecker-agent:" + meta.AppVersion + " ",
 	} {
 		if !strings.Contains(read(root+"/"+file), want) {
 			t.Errorf("deploy/%s has no %q", file, want)

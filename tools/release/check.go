@@ -14,7 +14,7 @@ import (
 // check refuses what cannot be released, before anything is built.
 func (r *release) check(ctx context.Context) error {
 	if !regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$`).MatchString(r.version) {
-		return fmt.Errorf("version %q: want one such as v2.4.0", r.version)
+		return fmt.Errorf("version %q: want one such as v3.0.0", r.version)
 	}
 	changes, err := os.ReadFile(filepath.Join(r.dir, "CHANGELOG.md"))
 	if err != nil {

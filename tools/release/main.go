@@ -64,7 +64,7 @@ func (r *release) parse(args []string) error {
 	fs.StringVar(&r.dir, "dir", "..", "`folder` of the checkout")
 	fs.StringVar(&r.tools, "tools", "", "`folder` of the tools' module; tools in the checkout by default")
 	fs.StringVar(&r.out, "out", "", "`folder` for the release; bin/release in the checkout by default")
-	fs.StringVar(&r.version, "version", "", "`version` such as v2.4.0, which has a heading in CHANGELOG.md")
+	fs.StringVar(&r.version, "version", "", "`version` such as v3.0.0, which has a heading in CHANGELOG.md")
 	fs.StringVar(&r.key, "key", "", "`file` of a private key for ssh-keygen -Y sign, or none")
 	fs.BoolVar(&r.sharedCache, "shared-cache", false, "let the second build take what the compiler kept of the first")
 	platforms := fs.String("platforms", "amd64 arm64", "`architectures` of Linux")

@@ -43,7 +43,7 @@ func write(t *testing.T, file, content string) {
 	}
 }
 
-const changelog = `## 2.4.0 / 2026-12-01
+const changelog = `## 3.0.0 / 2026-12-01
 
 All is new.
 
@@ -131,30 +131,30 @@ func inside(t *testing.T, file string) map[string]string {
 
 func TestARelease(t *testing.T) {
 	dir, key := checkout(t)
-	args := []string{"-dir", dir, "-tools", "..", "-version", "v2.4.0", "-key", key, "-platforms", "amd64",
+	args := []string{"-dir", dir, "-tools", "..", "-version", "v3.0.0", "-key", key, "-platforms", "amd64",
 		"-shared-cache", "-clients", "windows/amd64", "-registry", "example.org/team",
 		"-maintainer", "T <t@example.org>",
-		"-server-image", "registry.example.org/netchecker-server", "-url", "https://example.org/v2.4.0/"}
+		"-server-image", "registry.example.org/netchecker-server", "-url", "https://example.org/v3.0.0/"}
 	if err := run(t.Context(), args); err != nil {
 		t.Fatal(err)
 	}
 	out := filepath.Join(dir, "bin", "release")
 	want := []string{"LICENSE", "SHA256SUMS", "SHA256SUMS.sig", "THIRD_PARTY_LICENSES.txt",
-		"images.txt", "netcheck-v2.4.0-linux-amd64",
-		"netcheck-v2.4.0-linux-amd64.cdx.json", "netcheck-v2.4.0-linux-amd64.tar.gz",
-		"netcheck-v2.4.0-windows-amd64.cdx.json", "netcheck-v2.4.0-windows-amd64.exe",
-		"netcheck-v2.4.0-windows-amd64.tar.gz", "netcheck.yaml", "netchecker-2.4.0.tgz",
-		"netchecker-agent-v2.4.0-linux-amd64", "netchecker-agent-v2.4.0-linux-amd64.cdx.json",
-		"netchecker-agent-v2.4.0.oci.tar", "netchecker-deploy-v2.4.0.tar.gz",
-		"netchecker-server-v2.4.0-linux-amd64", "netchecker-server-v2.4.0-linux-amd64.cdx.json",
-		"netchecker-server-v2.4.0.oci.tar", "netchecker-v2.4.0-linux-amd64.deb", "netchecker-v2.4.0-linux-amd64.rpm",
+		"images.txt", "netcheck-v3.0.0-linux-amd64",
+		"netcheck-v3.0.0-linux-amd64.cdx.json", "netcheck-v3.0.0-linux-amd64.tar.gz",
+		"netcheck-v3.0.0-windows-amd64.cdx.json", "netcheck-v3.0.0-windows-amd64.exe",
+		"netcheck-v3.0.0-windows-amd64.tar.gz", "netcheck.yaml", "netchecker-3.0.0.tgz",
+		"netchecker-agent-v3.0.0-linux-amd64", "netchecker-agent-v3.0.0-linux-amd64.cdx.json",
+		"netchecker-agent-v3.0.0.oci.tar", "netchecker-deploy-v3.0.0.tar.gz",
+		"netchecker-server-v3.0.0-linux-amd64", "netchecker-server-v3.0.0-linux-amd64.cdx.json",
+		"netchecker-server-v3.0.0.oci.tar", "netchecker-v3.0.0-linux-amd64.deb", "netchecker-v3.0.0-linux-amd64.rpm",
 		"provenance.intoto.json"}
 	if got := strings.Fields(must(t, out, "LC_ALL=C ls")); !slices.Equal(got, want) {
 		t.Errorf("files %q", got)
 	}
 	verified(t, out, key)
 	commit := strings.TrimSpace(must(t, dir, "git rev-parse HEAD"))
-	if said, err := shell(t, out, "./netcheck-v2.4.0-linux-amd64"); err != nil || said != "v2.4.0+"+commit[:8]+"\n" {
+	if said, err := shell(t, out, "./netcheck-v3.0.0-linux-amd64"); err != nil || said != "v3.0.0+"+commit[:8]+"\n" {
 		t.Errorf("the program says %q %v", said, err)
 	}
 	described(t, out, commit)
@@ -219,8 +219,8 @@ func described(t *testing.T, out, commit string) {
 			t.Fatalf("%s: %v", file, err)
 		}
 	}
-	read("netchecker-agent-v2.4.0-linux-amd64.cdx.json", &bom)
-	if c := bom.Metadata.Component; bom.BomFormat != "CycloneDX" || c.Name != "netchecker" || c.Version != "v2.4.0" ||
+	read("netchecker-agent-v3.0.0-linux-amd64.cdx.json", &bom)
+	if c := bom.Metadata.Component; bom.BomFormat != "CycloneDX" || c.Name != "netchecker" || c.Version != "v3.0.0" ||
 		len(bom.Components) == 0 || bom.Components[0].Name != "std" {
 		t.Errorf("SBOM %+v", bom)
 	}
@@ -258,15 +258,15 @@ func pinned(t *testing.T, out string) {
 	t.Helper()
 	digest := func(program string) string {
 		var index struct{ Manifests []struct{ Digest string } }
-		err := json.Unmarshal([]byte(must(t, out, "tar -xOf "+program+"-v2.4.0.oci.tar index.json")), &index)
+		err := json.Unmarshal([]byte(must(t, out, "tar -xOf "+program+"-v3.0.0.oci.tar index.json")), &index)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return index.Manifests[0].Digest
 	}
-	server, agent := "v2.4.0@"+digest("netchecker-server"), "v2.4.0@"+digest("netchecker-agent")
-	deploy, chart := inside(t, filepath.Join(out, "netchecker-deploy-v2.4.0.tar.gz")), inside(t, filepath.Join(out,
-		"netchecker-2.4.0.tgz"))
+	server, agent := "v3.0.0@"+digest("netchecker-server"), "v3.0.0@"+digest("netchecker-agent")
+	deploy, chart := inside(t, filepath.Join(out, "netchecker-deploy-v3.0.0.tar.gz")), inside(t, filepath.Join(out,
+		"netchecker-3.0.0.tgz"))
 	for name, text := range deploy {
 		for line := range strings.Lines(text) {
 			if strings.HasPrefix(name, "deploy/base/") && strings.Contains(line, " image: ") && !strings.Contains(line,
@@ -283,7 +283,7 @@ func pinned(t *testing.T, out string) {
 		{deploy["deploy/helm/netchecker/values.yaml"], "    tag: " + server + "\n"},
 		{chart["netchecker/values.yaml"], "  registry: \"example.org/team\"\n"},
 		{deploy["deploy/deploy.sh"], "REGISTRY=${REGISTRY-example.org/team}\n"},
-		{chart["netchecker/Chart.yaml"], "version: 2.4.0\n"},
+		{chart["netchecker/Chart.yaml"], "version: 3.0.0\n"},
 		{must(t, out, "cat images.txt"), "registry.example.org/netchecker-server:" + server +
 			"\nexample.org/team/netchecker-agent:" + agent + "\n"},
 	} {
@@ -295,10 +295,10 @@ func pinned(t *testing.T, out string) {
 	defaults := `unset SERVER_IMAGE_TAG AGENT_IMAGE_TAG IMAGE_TAG; %s eval "$(grep -E '^(SERVER_|AGENT_)?IMAGE_TAG=' ` +
 		`<<<"$SCRIPT")"; echo "$SERVER_IMAGE_TAG $AGENT_IMAGE_TAG $IMAGE_TAG"`
 	for given, want := range map[string]string{
-		"": server + " " + agent + " v2.4.0", "IMAGE_TAG=v9;": "v9 v9 v9",
-		"SERVER_IMAGE_TAG=v8;": "v8 " + agent + " v2.4.0",
+		"": server + " " + agent + " v3.0.0", "IMAGE_TAG=v9;": "v9 v9 v9",
+		"SERVER_IMAGE_TAG=v8;": "v8 " + agent + " v3.0.0",
 	} {
-		script := "SCRIPT=$(tar -xzOf netchecker-deploy-v2.4.0.tar.gz deploy/deploy.sh)\n" +
+		script := "SCRIPT=$(tar -xzOf netchecker-deploy-v3.0.0.tar.gz deploy/deploy.sh)\n" +
 			strings.Replace(defaults, "%s",
 				given, 1)
 		if got := strings.TrimSpace(must(t, out, script)); got != want {
@@ -316,8 +316,8 @@ func TestWhatCannotBeReleasedIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 			"the tree is dirty, its SBOM would name a commit that it was not made of: ?? new.go"},
 		{"another version", "", "", "-version v2.0.1", `CHANGELOG.md has no heading "## 2.0.1 / YYYY-MM-DD"`},
 		{"the last chart", "sed -i 's/^version:.*/version: 2.2.0/' deploy/helm/netchecker/Chart.yaml",
-			"git checkout -q deploy", "", `the chart has no line "version: 2.4.0"`},
-		{"no version", "", "", "-version 2.0", `version "2.0": want one such as v2.4.0`},
+			"git checkout -q deploy", "", `the chart has no line "version: 3.0.0"`},
+		{"no version", "", "", "-version 2.0", `version "2.0": want one such as v3.0.0`},
 		{"no key", "", "", "-key=", "no key: KEY=FILE names"},
 		{"a key that is not there", "", "", "-key /nowhere", "key: stat /nowhere"},
 		{"no platform", "", "", "-platforms=", "no platform"},
@@ -328,7 +328,7 @@ func TestWhatCannotBeReleasedIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 			"tools/govulncheck.sh -strict: vulnerable"},
 	} {
 		must(t, dir, c.do)
-		err := run(t.Context(), append([]string{"-dir", dir, "-tools", "/nowhere", "-version", "v2.4.0", "-key", key},
+		err := run(t.Context(), append([]string{"-dir", dir, "-tools", "/nowhere", "-version", "v3.0.0", "-key", key},
 			strings.Fields(c.args)...))
 		if err == nil || !strings.HasPrefix(err.Error(), c.says) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want %s", c.what, err, c.says)
@@ -355,7 +355,7 @@ func TestBuildsThatDifferAreNoRelease(t *testing.T) {
 func TestAnImageThatIsNotPinnedIsAnError(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.yaml")
 	write(t, file, "image: netchecker-server:v1.0.0 # other\n")
-	err := edit(file, []change{{"image: netchecker-server:v2.4.0 ", "x"}})
+	err := edit(file, []change{{"image: netchecker-server:v3.0.0 ", "x"}})
 	if err == nil || !strings.Contains(err.Error(), `is there 0 times, want once`) {
 		t.Errorf("%v", err)
 	}
@@ -387,7 +387,7 @@ func TestAnEndedReleaseLeavesTheOldOne(t *testing.T) {
 	write(t, kept, "x")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := run(ctx, []string{"-dir", dir, "-tools", "..", "-version", "v2.4.0", "-key", key}); err == nil {
+	if err := run(ctx, []string{"-dir", dir, "-tools", "..", "-version", "v3.0.0", "-key", key}); err == nil {
 		t.Error("no error")
 	}
 	if _, err := os.Stat(kept); err != nil {

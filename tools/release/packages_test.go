@@ -10,10 +10,10 @@ import (
 func checkBakedImages(t *testing.T, out string) {
 	t.Helper()
 	pinned := must(t, out, "cat images.txt")
-	if got := must(t, out, "./netcheck-v2.4.0-linux-amd64 images"); got != pinned {
+	if got := must(t, out, "./netcheck-v3.0.0-linux-amd64 images"); got != pinned {
 		t.Errorf("netcheck starts\n%swant\n%s", got, pinned)
 	}
-	got := must(t, t.TempDir(), "tar -xf "+out+`/netchecker-server-v2.4.0.oci.tar
+	got := must(t, t.TempDir(), "tar -xf "+out+`/netchecker-server-v3.0.0.oci.tar
 		for blob in blobs/sha256/*; do if gzip -t $blob 2>/dev/null; then tar -xzf $blob; fi; done
 		grep -q Apache licenses/LICENSE
 		grep -q "The Go Authors" licenses/THIRD_PARTY_LICENSES.txt
@@ -27,8 +27,8 @@ func checkBakedImages(t *testing.T, out string) {
 func checkPackages(t *testing.T, out string) {
 	t.Helper()
 	for query, want := range map[string]string{
-		`dpkg-deb -W --showformat '${Package} ${Version} ${Architecture}' *.deb`: "netchecker 2.4.0 amd64",
-		`rpm -qp --queryformat '%{NAME} %{VERSION} %{ARCH}' *.rpm`:               "netchecker 2.4.0 x86_64",
+		`dpkg-deb -W --showformat '${Package} ${Version} ${Architecture}' *.deb`: "netchecker 3.0.0 amd64",
+		`rpm -qp --queryformat '%{NAME} %{VERSION} %{ARCH}' *.rpm`:               "netchecker 3.0.0 x86_64",
 	} {
 		if got := must(t, out, query); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)
@@ -50,7 +50,7 @@ func checkPackages(t *testing.T, out string) {
 	}
 
 	root := t.TempDir()
-	must(t, out, "dpkg-deb --extract *.deb "+root+" && cmp netcheck-v2.4.0-linux-amd64 "+root+"/usr/bin/netcheck")
+	must(t, out, "dpkg-deb --extract *.deb "+root+" && cmp netcheck-v3.0.0-linux-amd64 "+root+"/usr/bin/netcheck")
 	// systemd-analyze exits with 0 after a warning about an unknown key, so any output about the units is a failure.
 	warnings := must(t, root, `sed "s|=/usr/bin/|=$PWD/usr/bin/|" -i usr/lib/systemd/system/*
 		systemd-analyze verify "$PWD"/usr/lib/systemd/system/*`)

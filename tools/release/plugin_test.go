@@ -28,7 +28,7 @@ func pluggable(t *testing.T, out string) {
 		t.Fatal(err)
 	}
 	if m.APIVersion != "krew.googlecontainertools.github.com/v1alpha2" || m.Kind != "Plugin" ||
-		m.Metadata.Name != "netcheck" || m.Spec.Version != "v2.4.0" || len(m.Spec.Platforms) != 2 {
+		m.Metadata.Name != "netcheck" || m.Spec.Version != "v3.0.0" || len(m.Spec.Platforms) != 2 {
 		t.Fatalf("%+v", m)
 	}
 	if short := m.Spec.ShortDescription; short == "" || len(short) > 50 || strings.ContainsAny(short, "\r\n") ||
@@ -41,7 +41,7 @@ func pluggable(t *testing.T, out string) {
 			!regexp.MustCompile(`^[a-f0-9]{64}$`).MatchString(p.SHA256) {
 			t.Errorf("%+v", p)
 		}
-		file, published := strings.CutPrefix(p.URI, "https://example.org/v2.4.0/")
+		file, published := strings.CutPrefix(p.URI, "https://example.org/v3.0.0/")
 		if !published {
 			t.Errorf("URI %s", p.URI)
 		}
@@ -55,7 +55,7 @@ func pluggable(t *testing.T, out string) {
 		said := must(t, out, "echo '"+p.SHA256+"  "+file+"' | sha256sum --check --quiet && tar -xzf "+file+" -C "+store+
 			" && ln -s "+store+"/"+p.Bin+" "+store+"/kubectl-netcheck && "+store+
 			"/kubectl-netcheck && LC_ALL=C ls "+store)
-		version := must(t, out, "./netcheck-v2.4.0-linux-amd64")
+		version := must(t, out, "./netcheck-v3.0.0-linux-amd64")
 		if said != version+"LICENSE\nTHIRD_PARTY_LICENSES.txt\nkubectl-netcheck\nnetcheck\n" {
 			t.Errorf("installed, it says %q", said)
 		}
@@ -66,7 +66,7 @@ func pluggable(t *testing.T, out string) {
 func annotated(t *testing.T, out string) {
 	t.Helper()
 	var chart struct{ Annotations map[string]string }
-	packed := inside(t, filepath.Join(out, "netchecker-2.4.0.tgz"))
+	packed := inside(t, filepath.Join(out, "netchecker-3.0.0.tgz"))
 	if err := yaml.Unmarshal([]byte(packed["netchecker/Chart.yaml"]), &chart); err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,8 @@ apiVersion: v2
 name: netchecker
 description: Watches every path between every pair of nodes, on both networks, and says which fail.
 type: application
-version: 2.4.0
-appVersion: v2.4.0
+version: 3.0.0
+appVersion: v3.0.0
 kubeVersion: ">=1.25.0-0"
 keywords: [network, connectivity, monitoring, troubleshooting, mtu, dns]
 # For Artifact Hub. A release adds what changed, so this must stay the last key.

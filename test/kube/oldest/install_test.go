@@ -64,7 +64,7 @@ func TestScript_InstallsInExistingNamespaces(t *testing.T) {
 	c.wantRoles(t)
 
 	c.run(t, script, "kube-system")
-	c.awaitPods(t, allPods("v2.4.0", anyNode)...)
+	c.awaitPods(t, allPods("v3.0.0", anyNode)...)
 	c.awaitRights(t, "kube-system")
 	c.run(t, "HOST_AGENTS=false", "IMAGE_TAG=next", script, "kube-system")
 	c.awaitPods(t, slices.DeleteFunc(allPods("next", anyNode), func(pod string) bool {
@@ -100,7 +100,7 @@ func TestHelmAndKustomize_UpgradeTheRelease(t *testing.T) {
 	})
 	t.Run("HelmInKubeSystem", func(t *testing.T) {
 		helm(t, "kube-system", "install", "netchecker", current+chart, "--set=server.node=node1.example.org")
-		c.awaitPods(t, allPods("v2.4.0", "node1.example.org")...)
+		c.awaitPods(t, allPods("v3.0.0", "node1.example.org")...)
 		c.awaitRights(t, "kube-system")
 		helm(t, "kube-system", "uninstall", "netchecker")
 		c.awaitRemoval(t)
@@ -110,7 +110,7 @@ func TestHelmAndKustomize_UpgradeTheRelease(t *testing.T) {
 		c.run(t, "kubectl", "replace", "--save-config", "-f", current+"/base/namespace.yaml")
 		c.run(t, "kubectl", "apply", "-k", c.released+"/base")
 		c.run(t, "kubectl", "apply", "-k", current+"/base")
-		c.awaitPods(t, allPods("v2.4.0", anyNode)...)
+		c.awaitPods(t, allPods("v3.0.0", anyNode)...)
 		c.awaitRights(t, "netchecker")
 	})
 }
