@@ -153,6 +153,8 @@ type Config struct {
 	SignsOld func(name string, boot uint64) bool
 	// AllowUnsigned takes reports, not rows, without a signature: those of old agents.
 	AllowUnsigned bool
+	// CheckSender is as in trust.Config.
+	CheckSender func(m *wire.Message) error
 
 	// Peers are the addresses of the agents; the server adds those where agents proved who they are. Nil for none.
 	Peers *guard.Peers
@@ -297,7 +299,7 @@ func (s *Server) connect() {
 	t := trust.Config{
 		Auth: cfg.Auth, Keys: cfg.Keys, MeshKeys: cfg.MeshKeys, AllowUnsigned: cfg.AllowUnsigned,
 		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone, SignsOld: cfg.SignsOld,
-		MaxAgents: maxAgents, Now: s.now, Log: s.log,
+		CheckSender: cfg.CheckSender, MaxAgents: maxAgents, Now: s.now, Log: s.log,
 	}
 	s.gate, s.enroller = trust.NewGate(t), trust.NewEnroller(t, cfg.Enrolment, s.place)
 	reported := func(rec *wire.Record, now time.Time) { s.book.reported(rec.Label(), rec.Interval(), now, now) }

@@ -24,6 +24,8 @@ type Config struct {
 	MeshKeys *wire.Keys
 	// AllowUnsigned takes reports, not rows, without a signature: those of old agents.
 	AllowUnsigned bool
+	// CheckSender returns why a message of AuthNone is rejected; nil accepts all.
+	CheckSender func(m *wire.Message) error
 	// PodAddrs returns the addresses of a pod, none where they are not known; nil where they never are.
 	PodAddrs func(name string) []netip.Addr
 	// PodGone reports whether Kubernetes had the pod of an agent and has it no longer; nil where it is not known.
@@ -74,7 +76,7 @@ func NewGate(cfg Config) *Gate {
 // what may come without.
 func (g *Gate) Admit(m *wire.Message, header http.Header) (wire.Refusal, error) {
 	if g.cfg.Auth == AuthNone {
-		return 0, nil
+		return g.admitSender(m)
 	}
 	text := header.Get(wire.SignatureHeader)
 	if text == "" {
@@ -111,6 +113,17 @@ func (g *Gate) Admit(m *wire.Message, header http.Header) (wire.Refusal, error) 
 		g.sayRefused(m, "it sends more often than agents do")
 		return wire.Overloaded, wire.Failf(http.StatusServiceUnavailable,
 			"%s of %q: more than %d messages a second", m.Purpose, m.Name, messageRate)
+	}
+	return 0, nil
+}
+
+// admitSender decides on a message to a server without keys.
+func (g *Gate) admitSender(m *wire.Message) (wire.Refusal, error) {
+	if g.cfg.CheckSender == nil {
+		return 0, nil
+	}
+	if err := g.cfg.CheckSender(m); err != nil {
+		return wire.Unsigned, wire.Failf(http.StatusForbidden, "%s of %q: %w", m.Purpose, m.Name, err)
 	}
 	return 0, nil
 }

@@ -106,7 +106,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 // registerStore registers what says where reports and history are kept, and how long.
 func registerStore(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.StringVar(&c.DataDir, "data-dir", "", "`directory` that keeps reports and history across restarts, "+
-		"created if missing; memory without it")
+		"created if missing; on a plain host without etcd, by default one below ~/.local/state/netchecker")
 	fs.BoolVar(&c.LazyReports, "lazy-reports", false,
 		"with -data-dir, answer reports before they are on disk; they are written within 2 s")
 	fs.Var((*cli.Size)(&c.HistorySize), "history-size",
@@ -130,7 +130,8 @@ func registerStore(fs *flag.FlagSet, c *server.Config, f *flags) {
 
 // registerTrust registers what says which agents are believed.
 func registerTrust(fs *flag.FlagSet, c *server.Config, f *flags) {
-	fs.StringVar(&f.auth, "auth", "", "`kubernetes, secret or none`; default secret with -secret-file, else none")
+	fs.StringVar(&f.auth, "auth", "", "`kubernetes, secret or none`; default secret with -secret-file, "+
+		"else only listed pods may report, or outside Kubernetes only the server's own host")
 	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the secret shared by servers and agents; "+
 		"with -auth kubernetes the master secrets that only servers share, one per line")
 	fs.StringVar(&f.agentAccounts, "agent-accounts", "netchecker-agent", "service `accounts` of agents that may "+
@@ -218,7 +219,13 @@ func (f *flags) fill(c *server.Config, getenv func(string) string) (err error) {
 		return errors.New("-outside dns: only Kubernetes says where the cluster's DNS is; without it, name a server " +
 			"with -services outside-dns=dns-udp://IP/NAME")
 	}
-	return f.addresses(c, getenv)
+	if err := f.addresses(c, getenv); err != nil {
+		return err
+	}
+	if err := f.excludeStrangers(c, getenv); err != nil {
+		return err
+	}
+	return defaultDataDir(c, getenv)
 }
 
 // listenAddress brings -endpoint into the form of package net.

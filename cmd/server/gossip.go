@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"net/netip"
@@ -14,8 +16,11 @@ import (
 	"netchecker/mesh/lifecycle"
 )
 
+// Advertised returns the address at which gossip reaches the server, or the zero Addr.
+func (c *Config) Advertised() netip.Addr { return cmp.Or(c.IPv4, c.IPv6) }
+
 func (s *Server) startGossip() (err error) {
-	if s.cfg.GossipPort == 0 || !s.cfg.IPv4.IsValid() && !s.cfg.IPv6.IsValid() {
+	if s.cfg.GossipPort == 0 || !s.cfg.Advertised().IsValid() {
 		s.log.Warn("gossip is off: only agents that report are expected")
 		return nil
 	}
@@ -41,10 +46,14 @@ func (s *Server) startGossip() (err error) {
 	if s.cfg.BindAdvertised {
 		bind = netip.AddrPortFrom(self.Primary(), s.cfg.GossipPort)
 	}
+	secret := s.cfg.Secret
+	if s.cfg.ClosedGossip {
+		secret = []byte(rand.Text())
+	}
 	s.identity.subject = self.Subject()
 	known := func(addr netip.Addr) bool { return s.peers.Known(addr, time.Now()) }
 	s.gossip, err = gossip.Start(gossip.Config{Self: self, Bind: bind, SparePort: s.cfg.SpareGossipPort,
-		Seeds: s.cfg.Join, KeyFile: s.cfg.GossipKeyFile, Keys: cli.GossipKeys(s.cfg.Secret), Log: s.log,
+		Seeds: s.cfg.Join, KeyFile: s.cfg.GossipKeyFile, Keys: cli.GossipKeys(secret), Log: s.log,
 		Identity:    &mesh.Identity{Private: s.identity.private, Certificate: s.identity.certificate(time.Now())},
 		Authorities: s.identity.authorities(), Listener: cli.GuardGossip(known), Known: known})
 	return err

@@ -54,6 +54,8 @@ type Config struct {
 	SpareGossipPort uint16
 	// BindAdvertised makes gossip listen on the advertised address alone.
 	BindAdvertised bool
+	// ClosedGossip encrypts gossip with a key that no other process has. The roster then comes from the agents' rows.
+	ClosedGossip bool
 	// Join lists the seeds of the gossip.
 	Join []string
 	// GossipKeyFile holds the gossip keyring; "" for none.
@@ -110,6 +112,8 @@ type Config struct {
 	MaxHeaderSize int64
 	// AllowUnsigned takes reports of old agents, which carry no signature.
 	AllowUnsigned bool
+	// ListedPodsOnly and ReportsOnly restrict a server without keys: to the agents that Kube lists, and to reports.
+	ListedPodsOnly, ReportsOnly bool
 	// ReportTTL is how long an agent nobody expects is remembered after its last report.
 	ReportTTL time.Duration
 	// Services are handed to the agents to probe.
@@ -387,6 +391,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Expected:        s.cfg.Expected,
 		Trips:           &s.trips,
 		AllowUnsigned:   s.cfg.AllowUnsigned,
+		CheckSender:     s.checkSender,
 		ToleratedLoss:   s.cfg.ToleratedLoss,
 		ToleratedZones:  s.cfg.ToleratedZones,
 		ReportTTL:       s.cfg.ReportTTL,

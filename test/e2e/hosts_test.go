@@ -23,13 +23,15 @@ type hosts struct {
 	lab *lab.Lab
 	// dir holds the secret and the logs.
 	dir string
+	// home is where the servers keep their state.
+	home string
 }
 
 // kubernetesWords must not appear in any output about plain hosts.
 var kubernetesWords = regexp.MustCompile(`(?i)\bpods?\b|kube`)
 
 func newHosts(t *testing.T, nodes int) *hosts {
-	h := &hosts{t: t}
+	h := &hosts{t: t, home: openFolder(t)}
 	h.lab, h.dir = startLab(t, lab.Config{Nodes: nodes})
 	if _, err := h.lab.Run(h.lab.Node(1).Namespace, "iptables", "-t", "nat", "-F"); err != nil { // no NodePort
 		t.Fatal(err)
@@ -48,6 +50,7 @@ func newHosts(t *testing.T, nodes int) *hosts {
 func (h *hosts) command(node int, program string, args ...string) *lab.Process {
 	p := h.lab.Command(h.lab.Node(node).Namespace, filepath.Join(bin, program), args...)
 	p.Env = []string{"MY_NODE_NAME=" + lab.NodeName(node), "GOMAXPROCS=1"} // all nodes share one host name
+	p.Env = append(p.Env, "HOME="+h.home)
 	return p
 }
 

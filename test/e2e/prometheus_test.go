@@ -250,6 +250,7 @@ func secondServer(t *testing.T, c *cluster.Cluster, node int, args ...string) (a
 	process := c.Lab.Command(at.Namespace, filepath.Join(bin, "netchecker-server"),
 		append([]string{"-endpoint=" + address, "-advertise=" + at.Addr.String(),
 			"-gossip-port=8097", "-join=" + net.JoinHostPort(at.Addr.String(), "8096"), "-auth=none"}, args...)...)
+	process.Env = []string{"MY_POD_IP=" + at.Addr.String()} // as in a pod, it keeps no state
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}

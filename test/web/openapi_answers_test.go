@@ -295,7 +295,7 @@ func (d *described) askSigned(t *testing.T) {
 	at := free.Addr().String()
 	free.Close()
 	cmd := exec.Command(filepath.Join(programs, "netchecker-server"), "-endpoint", at, "-gossip-port", "0",
-		"-auth", "secret", "-secret-file", secret, "-history-size", "0")
+		"-auth", "secret", "-secret-file", secret, "-history-size", "0", "-data-dir", t.TempDir())
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
