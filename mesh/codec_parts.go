@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"netchecker/internal/redact"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -136,6 +137,9 @@ func parseServices(b []byte) ([]probe.Service, error) {
 	for range cap(out) {
 		s := probe.Service{Name: intern(r.string()), Kind: intern(evidence.Plain(r.string())),
 			Address: intern(evidence.Plain(r.string())), Detail: evidence.Plain(r.string())}
+		if s.Kind == probe.ServiceHTTP { // the server does not rely on agents to redact
+			s.Address, s.Detail = redact.URL(s.Address), redact.Text(s.Detail)
+		}
 		s.State, s.Code, s.Loss = probe.State(r.byte()&3), probe.Code(r.byte()), probe.Loss(r.byte())
 		s.RTT = time.Duration(r.bounded(math.MaxUint32)) * time.Microsecond
 		s.Age = time.Duration(r.bounded(math.MaxUint32)) * time.Millisecond

@@ -13,7 +13,7 @@ type Service struct {
 	Name string
 	// Kind is how the service is probed: one of the constants below.
 	Kind string
-	// Address is where the probe goes: host:port for DNS, TCP, TLS and NTP, the host for ICMP, the whole URL for HTTP.
+	// Address is the target: host:port for DNS, TCP, TLS and NTP, the host for ICMP, the redacted URL for HTTP.
 	Address string
 	State   State
 	// Code is the class of the last failure, CodeSlow for a late answer, CodeNone when all is well.
@@ -72,6 +72,7 @@ const AnyCertificate = "*"
 // HTTPResult is one HTTP probe of the original agent's report, with its JSON names. Times are in
 // whole milliseconds, 0 where the phase did not happen.
 type HTTPResult struct {
+	// URL is redacted.
 	URL string
 	// ConnectionResult is 1 when a whole answer came, whatever its status, and 0 when not.
 	ConnectionResult int

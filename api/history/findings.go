@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/internal/redact"
 	"netchecker/mesh/diagnose"
 )
 
@@ -97,9 +98,9 @@ func hasChanged(was, is *diagnose.Finding) bool {
 		!reflect.DeepEqual(was.Remedy, is.Remedy)
 }
 
-// decodeFindings reads a block that encodeChanges made.
+// decodeFindings reads a block that encodeChanges made. Stored findings may quote URLs in full.
 func decodeFindings(b *block) (list []*kept, err error) {
-	if err := json.Unmarshal(b.body, &list); err != nil {
+	if err := json.Unmarshal([]byte(redact.Text(string(b.body))), &list); err != nil {
 		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	return slices.DeleteFunc(list, func(k *kept) bool { return k == nil || k.Finding.ID == "" }), nil

@@ -113,3 +113,11 @@ func TestFindings_LeaveOutOneThatReopensInALaterChapter(t *testing.T) {
 		}
 	}
 }
+
+func TestDecodeFindings_RedactsStoredURLs(t *testing.T) {
+	const stored = `[{"finding": {"id": "a", "summary": "http://shop/?a\u0026T fails"}}]`
+	list, err := decodeFindings(&block{body: []byte(stored)})
+	if err != nil || len(list) != 1 || list[0].Finding.Summary != "http://shop/?redacted fails" {
+		t.Errorf("got %+v, %v", list, err)
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/internal/parse/yamlfile"
+	"netchecker/internal/redact"
 	"netchecker/mesh/diagnose"
 )
 
@@ -72,7 +73,7 @@ func New(c Config) ([]*Receiver, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, newReceiver(&c, u.Redacted(), client, newAlerts(u, &c)))
+		all = append(all, newReceiver(&c, redact.URL(u.String()), client, newAlerts(u, &c)))
 	}
 	if c.Webhook != nil {
 		client, err := c.client("", "", maxPause)

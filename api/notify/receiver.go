@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"netchecker/api"
+	"netchecker/internal/redact"
 	"netchecker/mesh/diagnose"
 )
 
@@ -168,8 +169,9 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	return true
 }
 
-// post returns the message that is one request with JSON. It reads no more of the answer than the error needs.
-func post(request *http.Request) message {
+// post returns the message that is one request with JSON. It reads no more of the answer than the error needs, and
+// removes the given secrets from it: error pages often repeat the request's path.
+func post(request *http.Request, secrets ...string) message {
 	return func(ctx context.Context, client *http.Client) (outcome, error) {
 		request.Header.Set("Content-Type", "application/json")
 		answer, err := client.Do(request.WithContext(ctx))
@@ -183,6 +185,9 @@ func post(request *http.Request) message {
 		}
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 		line, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
+		for _, secret := range secrets {
+			line = strings.ReplaceAll(line, secret, "…")
+		}
 		return result, statusError{answer.StatusCode, line}
 	}
 }
@@ -209,7 +214,7 @@ func (e statusError) isAboutAccess() bool {
 // withoutURL leaves out the URL, which may hold a secret, from an error of an HTTP client.
 func withoutURL(err error) error {
 	if e, ok := errors.AsType[*url.Error](err); ok {
-		return e.Err
+		return errors.New(redact.Text(e.Err.Error())) // it may quote a Location header
 	}
 	return err
 }

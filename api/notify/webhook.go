@@ -8,7 +8,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"netchecker/mesh/diagnose"
@@ -43,7 +46,14 @@ func (v *events) next(o *outbox, now time.Time) (message, error) {
 	}
 	v.begin(due[0])
 	request, err := v.request(due[0], now)
-	return post(request), err
+	return post(request, tokensOf(v.cfg.Webhook)...), err
+}
+
+// tokensOf returns the parts of a URL's path and query that are long enough to be a secret.
+func tokensOf(u *url.URL) []string {
+	const shortest = 6
+	parts := strings.FieldsFunc(u.RequestURI(), func(r rune) bool { return strings.ContainsRune("/?&=", r) })
+	return slices.DeleteFunc(parts, func(part string) bool { return len(part) < shortest })
 }
 
 // request makes the request that tells of one finding, signed as the Standard Webhooks specification has it.

@@ -17,6 +17,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/internal/parse"
+	"netchecker/internal/redact"
 )
 
 // EtcdConfig says where etcd is and what is kept there.
@@ -97,7 +98,8 @@ func (c *EtcdConfig) scheme() (string, error) {
 	for _, e := range c.Endpoints {
 		endpoint, err := parse.HostPort(e, 0)
 		if err != nil {
-			return "", fmt.Errorf("-etcd-endpoints %q: want host:port, http://host:port or https://host:port", e)
+			return "", fmt.Errorf("-etcd-endpoints %q: want host:port, http://host:port or https://host:port",
+				redact.URL(e))
 		}
 		scheme := cmp.Or(endpoint.Scheme, usual)
 		if all != "" && scheme != all {

@@ -10,8 +10,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"netchecker/api/wire"
 )
 
 const (
@@ -170,7 +168,7 @@ func (e *Etcd) adopt(name string, value []byte) {
 		e.log.Warn("cannot read report in etcd", "agent", name, "error", err)
 		return
 	}
-	e.learn(&wire.Record{Name: name, Report: s.Report, Authenticated: s.Authenticated})
+	e.learn(s.record(name))
 }
 
 // follow takes in what the watch says.

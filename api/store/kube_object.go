@@ -98,5 +98,5 @@ func (a *Agent) record() (*wire.Record, error) {
 			return nil, err
 		}
 	}
-	return &wire.Record{Name: a.Name, Report: s.Report, Authenticated: s.Authenticated}, nil
+	return s.record(a.Name), nil
 }

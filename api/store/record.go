@@ -16,6 +16,12 @@ type stored struct {
 	Authenticated bool `json:"authenticated,omitempty"`
 }
 
+// record returns what was stored under a name. Its writer may have kept URLs in full.
+func (s *stored) record(name string) *wire.Record {
+	s.Redact()
+	return &wire.Record{Name: name, Report: s.Report, Authenticated: s.Authenticated}
+}
+
 const (
 	// checkedRecord begins a record with a checksum: behind it come four bytes of CRC-32C over this byte,
 	// the agent's name, a zero byte and the JSON, and then the JSON. A record of an earlier version is
@@ -65,5 +71,5 @@ func decodeRecord(name string, value []byte) (rec *wire.Record, checked bool, er
 	if now := time.Now(); s.LastUpdated.After(now) {
 		s.LastUpdated = now
 	}
-	return &wire.Record{Name: name, Report: s.Report, Authenticated: s.Authenticated}, checked, nil
+	return s.record(name), checked, nil
 }

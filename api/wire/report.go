@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"netchecker/internal/parse"
+	"netchecker/internal/redact"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -187,6 +188,7 @@ func DecodeReport(name string, body []byte) (*Report, error) {
 		}
 	}
 	r.replaceControls()
+	r.Redact()
 	if size := r.Size(); size > maxKept {
 		return nil, fmt.Errorf("report from %q: %d bytes to keep, at most %d are allowed", name, size, maxKept)
 	}
@@ -208,6 +210,17 @@ func (r *Report) replaceControls() {
 				m[clean] = list
 			}
 		}
+	}
+}
+
+// Redact removes the secrets from the probed URLs, which the original agent reports in full.
+func (r *Report) Redact() {
+	urls := make([]string, len(r.NetworkProbes))
+	for i := range r.NetworkProbes {
+		urls[i] = r.NetworkProbes[i].URL
+	}
+	for i, shown := range redact.URLs(urls) {
+		r.NetworkProbes[i].URL = shown
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+
+	"netchecker/internal/redact"
 )
 
 // EnvPrefix begins the environment variable of every flag: -probe-rate is NETCHECKER_PROBE_RATE.
@@ -36,7 +38,7 @@ func Exit(program string, fs *flag.FlagSet, err error) {
 		fs.PrintDefaults()
 		os.Exit(0)
 	}
-	line := strings.ReplaceAll(err.Error(), "\n", "; ")
+	line := strings.ReplaceAll(redact.Text(err.Error()), "\n", "; ") // errors quote the values of flags
 	if format := formatOf(fs); format.isJSON {
 		format.logger(os.Stderr, slog.LevelError).Error(program+" failed", "error", line)
 	} else {

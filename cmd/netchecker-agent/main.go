@@ -19,6 +19,7 @@ import (
 	"netchecker/cmd/agent"
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
+	"netchecker/internal/redact"
 	"netchecker/mesh"
 	"netchecker/probe/evidence/read"
 	"netchecker/probe/reach"
@@ -253,14 +254,14 @@ const serverPort = 8081
 func (f *flags) destinations(c *agent.Config) error {
 	server, err := parse.HostPort(c.ServerEndpoint, serverPort)
 	if err != nil {
-		return fmt.Errorf("-serverendpoint %q: %w", c.ServerEndpoint, err)
+		return fmt.Errorf("-serverendpoint %q: %w", redact.URL(c.ServerEndpoint), err)
 	}
 	if server.Scheme != "" && (server.Scheme == "https") != (c.ServerCA != "") {
 		return fmt.Errorf("-serverendpoint %q: want https with -server-ca, and http without it", c.ServerEndpoint)
 	}
 	c.ServerEndpoint, c.Join = server.String(), parse.List(f.join)
 	for _, text := range parse.List(f.urls) {
-		// A full URL is a label of metrics and stays as typed. One that cannot be used fails in every report.
+		// A full URL becomes a label of metrics as typed. One that cannot be used fails in every report.
 		if u, err := parse.URL(text, "http"); err == nil && !strings.Contains(text, "://") {
 			text = u.String()
 		}

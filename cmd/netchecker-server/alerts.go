@@ -13,6 +13,7 @@ import (
 	"netchecker/api/notify"
 	"netchecker/cmd/server"
 	"netchecker/internal/parse"
+	"netchecker/internal/redact"
 )
 
 // registerAlerts registers the flags about the links, labels and ends of alerts.
@@ -53,7 +54,7 @@ func linkURL(flag, text string) (*url.URL, error) {
 	u, err := baseURL(flag, text)
 	if err != nil {
 		return nil, fmt.Errorf("%s %q: want a URL such as https://netchecker.example.org, without password or query",
-			flag, text[strings.LastIndex(text, "@")+1:])
+			flag, redact.URL(text))
 	}
 	return u, nil
 }

@@ -12,6 +12,7 @@ import (
 	"netchecker/cmd/server"
 	"netchecker/internal/parse"
 	"netchecker/internal/parse/yamlfile"
+	"netchecker/internal/redact"
 )
 
 // registerNotify registers the flags of notifications.
@@ -44,8 +45,8 @@ func (f *flags) notify(c *server.Config) error {
 	}
 	if f.webhook != "" {
 		var err error
-		if n.Webhook, err = receiverURL("-webhook-url", f.webhook); err != nil {
-			return err
+		if n.Webhook, err = receiverURL("-webhook-url", f.webhook); err != nil { // its path may be secret too
+			return errors.New("-webhook-url: want a URL such as https://example.org/hook, without user and password")
 		}
 		n.Secret = func() ([]byte, error) { return cli.ReadWebhookSecret(f.webhookSecretFile) }
 		if _, err := n.Secret(); err != nil {
@@ -115,7 +116,7 @@ func baseURL(flag, text string, added ...string) (*url.URL, error) {
 		return nil, err
 	}
 	if u.RawQuery != "" {
-		return nil, fmt.Errorf("%s %q: want a URL without a query", flag, text)
+		return nil, fmt.Errorf("%s %q: want a URL without a query", flag, redact.URL(text))
 	}
 	for _, path := range added {
 		if base, found := strings.CutSuffix(strings.TrimRight(u.Path, "/"), path); found {
@@ -126,9 +127,9 @@ func baseURL(flag, text string, added ...string) (*url.URL, error) {
 	return u, nil
 }
 
-// receiverURL returns the URL that a flag names. Errors leave out what stands before an @, which may be a password.
+// receiverURL returns the URL that a flag names.
 func receiverURL(flag, text string) (*url.URL, error) {
-	shown := text[strings.LastIndex(text, "@")+1:]
+	shown := redact.URL(text)
 	u, err := parse.URL(text, "http")
 	if err != nil || !strings.Contains(text, "://") {
 		return nil, fmt.Errorf("%s %q: want a URL such as https://alertmanager.example.org:9093", flag, shown)

@@ -12,6 +12,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	certutil "k8s.io/client-go/util/cert"
+
+	"netchecker/internal/redact"
 )
 
 const (
@@ -101,7 +103,7 @@ func newAccess(config *rest.Config, namespace string) (*Access, error) {
 func (a *Access) Namespace() string { return a.namespace }
 
 // Host is the API server's URL, for log lines.
-func (a *Access) Host() string { return a.config.Host }
+func (a *Access) Host() string { return redact.URL(a.config.Host) }
 
 // REST returns the access as client-go takes it, for the store of Kubernetes objects. It speaks
 // JSON, as custom resources must, and has a budget of requests of its own.

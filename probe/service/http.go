@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"netchecker/internal/redact"
 	"netchecker/probe"
 )
 
@@ -38,7 +38,7 @@ func HTTP(ctx context.Context, address string, timeout time.Duration, roots *x50
 		target = "http://" + address
 	}
 	x := get(ctx, target, true, dialRedirects(), roots)
-	out := probe.HTTPResult{URL: withoutUser(address, target), HTTPCode: x.status}
+	out := probe.HTTPResult{URL: redact.URL(address), HTTPCode: x.status}
 	if x.err == nil {
 		out.ConnectionResult = 1
 	}
@@ -52,28 +52,15 @@ func HTTP(ctx context.Context, address string, timeout time.Duration, roots *x50
 	return out
 }
 
-// withoutUser is a URL as it stands in reports, which everybody may read: without user and password. Target is the same
-// with its scheme.
-func withoutUser(text, target string) string {
-	u, err := url.Parse(target)
-	if err != nil { // as of a password with a % or /
-		return text[strings.LastIndexByte(text, '@')+1:]
-	}
-	if u.User == nil {
-		return text
-	}
-	u.User = nil
-	return strings.TrimPrefix(u.String(), strings.TrimSuffix(target, text))
-}
-
-// HTTPAll probes all URLs like HTTP, a few at a time, in their order.
+// HTTPAll probes all URLs like HTTP, a few at a time, in their order. Redaction makes no two of them alike.
 func HTTPAll(ctx context.Context, urls []string, timeout time.Duration, roots *x509.CertPool) []probe.HTTPResult {
 	out := make([]probe.HTTPResult, len(urls))
 	var g errgroup.Group
 	g.SetLimit(8)
-	for i, url := range urls {
+	for i, shown := range redact.URLs(urls) {
 		g.Go(func() error {
-			out[i] = HTTP(ctx, url, timeout, roots)
+			out[i] = HTTP(ctx, urls[i], timeout, roots)
+			out[i].URL = shown
 			return nil
 		})
 	}

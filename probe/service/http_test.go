@@ -89,10 +89,10 @@ func TestReportsHoldNoPassword(t *testing.T) {
 		address, shown string
 		status         int
 	}{
-		{"http://somebody:secret@" + host + "/a?b=c", server.URL + "/a?b=c", http.StatusOK},
+		{"http://somebody:secret@" + host + "/a?b=c", server.URL + "/a?redacted", http.StatusOK},
 		{"somebody:secret@" + host, host, http.StatusOK},
-		{"http://somebody:100%secret@" + host, host, 0},
-		{"http://somebody:my/secret@" + host, host, 0},
+		{"http://somebody:100%secret@" + host, server.URL, 0},
+		{"http://somebody:my/secret@" + host, server.URL, 0},
 	} {
 		if got := HTTP(t.Context(), c.address, 5*time.Second, nil); got.URL != c.shown || got.HTTPCode != c.status {
 			t.Errorf("%s is reported as %s, status %d", c.address, got.URL, got.HTTPCode)

@@ -7,10 +7,12 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"net/url"
 	"strings"
 	"syscall"
 	"time"
 
+	"netchecker/internal/redact"
 	"netchecker/probe"
 )
 
@@ -105,7 +107,10 @@ func detailOf(err error) string {
 	if probe.CodeOf(err) == probe.CodeTimeout {
 		return "no answer in time"
 	}
-	return shorten(err.Error())
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		err = request.Err
+	}
+	return shorten(redact.Text(err.Error())) // it may quote a Location header, or an echo of the request
 }
 
 // lacksPort reports whether the kernel had no port for our end. It says EADDRINUSE for a datagram and EADDRNOTAVAIL for

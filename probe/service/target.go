@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"netchecker/internal/parse"
+	"netchecker/internal/redact"
 	"netchecker/internal/role"
 	"netchecker/probe"
 )
@@ -52,7 +53,7 @@ func (t Target) Check() error {
 	}
 	parsed.Told = t.Told
 	if parsed != t {
-		return fmt.Errorf("service %q: want it as %q", t, parsed)
+		return fmt.Errorf("service %q: want it as %q", redacted(t.String()), redacted(parsed.String()))
 	}
 	return nil
 }
@@ -89,13 +90,18 @@ func Parse(text string) ([]Target, error) {
 		if item = parse.Trim(item); item == "" {
 			continue
 		}
+		if n := len(out); n > 0 && strings.Contains(out[n-1].Address, "?") && !targetStart.MatchString(item) {
+			// The item is not quoted, since it may be the rest of that query.
+			return nil, fmt.Errorf("after service %s: %s, and %%2C for a comma in a query", out[n-1].Name, syntax)
+		}
 		targets, err := parseItem(item, withRole)
 		if err != nil {
-			return nil, fmt.Errorf("service %q: %w", item, err)
+			return nil, fmt.Errorf("service %q: %w", redacted(item), err)
 		}
 		for _, t := range targets {
 			if seen[t.Name] {
-				return nil, fmt.Errorf("service %q: the name %s is taken, want unique names", item, t.Name)
+				return nil, fmt.Errorf("service %q: the name %s is taken, want unique names", redacted(item),
+					t.Name)
 			}
 			seen[t.Name] = true
 		}
@@ -104,6 +110,15 @@ func Parse(text string) ([]Target, error) {
 		}
 	}
 	return out, nil
+}
+
+// redacted returns the text form of a target for an error.
+func redacted(item string) string {
+	name, address, hasName := strings.Cut(item, "=")
+	if !hasName || strings.ContainsAny(name, "/?@") {
+		return redact.URL(item)
+	}
+	return name + "=" + redact.URL(address)
 }
 
 // splitTargets splits at commas, and at semicolons and white space where a target follows. Unlike parse.List it leaves
@@ -163,7 +178,8 @@ func parseTarget(item string) (Target, error) {
 		return Target{}, errors.New(syntax)
 	}
 	if !goodName.MatchString(name) {
-		return Target{}, fmt.Errorf("name %q: want 1 to 63 letters, digits, dots, dashes and underscores", name)
+		return Target{}, fmt.Errorf("name %q: want 1 to 63 letters, digits, dots, dashes and underscores",
+			redact.URL(name))
 	}
 	if before, after, hasRole := strings.Cut(kind, ":"); hasRole { // NAME=ROLE:KIND://
 		return Target{}, fmt.Errorf("kind %q: a role follows the name, as in %s:%s=%s://…", kind, name, before, after)
@@ -267,7 +283,7 @@ func checkHostPort(text string) error {
 	}
 	host, port, _ := strings.Cut(text, ":")
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || checkName(host) != nil {
-		return fmt.Errorf("address %q: want HOST:PORT", text)
+		return fmt.Errorf("address %q: want HOST:PORT", redact.URL(text))
 	}
 	return nil
 }
@@ -277,15 +293,15 @@ func checkHostPort(text string) error {
 func parseHTTP(name, text string) (Target, error) {
 	u, err := url.Parse(text)
 	if err != nil {
-		return Target{}, errors.New("bad URL: " + strings.TrimPrefix(err.Error(), "parse "))
+		return Target{}, errors.New("bad URL: want a host, a numeric port, and %25 for a percent sign")
 	}
 	status := u.Fragment
 	if u.Hostname() == "" || u.User != nil || status != "" && !goodStatus.MatchString(status) {
-		return Target{}, fmt.Errorf("URL %q: want a host, no user, and after # only a status such as 401", text)
+		return Target{}, errors.New("want a host, no user, and after # only a status such as 401")
 	}
 	if port := u.Port(); port != "" {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			return Target{}, fmt.Errorf("URL %q: want a port from 1 to 65535", text)
+			return Target{}, errors.New("want a port from 1 to 65535")
 		}
 	}
 	u.Fragment, u.RawFragment = "", ""
@@ -317,7 +333,7 @@ func (t Target) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 func (t *Target) UnmarshalText(text []byte) error {
 	parsed, err := parseTarget(string(text))
 	if err != nil && !errors.Is(err, errKind) {
-		return fmt.Errorf("service %q: %w", text, err)
+		return fmt.Errorf("service %q: %w", redacted(string(text)), err)
 	}
 	*t = parsed
 	return nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"netchecker/internal/redact"
 	"netchecker/probe"
 )
 
@@ -174,8 +175,8 @@ func (w *Watch) Snapshot() []probe.Service {
 	now := time.Now()
 	out := make([]probe.Service, len(w.targets))
 	for i, t := range w.targets {
-		out[i] = probe.Service{Name: t.Name, Kind: t.Kind, Address: t.Address, State: t.state, Code: t.code,
-			RTT: t.rtt, Loss: t.loss(), Detail: t.detail, Counts: t.counter.snapshot(now)}
+		out[i] = probe.Service{Name: t.Name, Kind: t.Kind, Address: redact.URL(t.Address), State: t.state,
+			Code: t.code, RTT: t.rtt, Loss: t.loss(), Detail: t.detail, Counts: t.counter.snapshot(now)}
 		if !t.since.IsZero() {
 			out[i].Age = now.Sub(t.since)
 		}

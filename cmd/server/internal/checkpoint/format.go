@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"netchecker/api/notify"
+	"netchecker/internal/redact"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/lifecycle"
 )
@@ -154,6 +155,7 @@ func decode(data []byte) (*State, error) {
 		return nil, fmt.Errorf("%w: more than %d findings", errTooLarge, maxIncidents)
 	}
 	s := &State{}
+	text = []byte(redact.Text(string(text))) // stored findings may quote URLs in full
 	if err := json.Unmarshal(text, s); err != nil {
 		return nil, fmt.Errorf("damaged: %w", err)
 	}

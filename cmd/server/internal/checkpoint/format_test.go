@@ -102,3 +102,15 @@ func TestFit_DropsStepsOnlyToKeepFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestDecode_RedactsStoredURLs(t *testing.T) {
+	in := diagnose.Incident{}
+	in.ID, in.Detail = "a", "http://shop/?a=1&token=T fails"
+	data, _, err := (&State{Version: version, Incidents: []diagnose.Incident{in}}).fit()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := decode(data); err != nil || got.Incidents[0].Detail != "http://shop/?redacted fails" {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
