@@ -178,7 +178,7 @@ func (a *alerts) of(f *diagnose.Finding, now time.Time) alert {
 	return alert{a.labels(f), a.annotations(f), f.Since, end}
 }
 
-// labels are those of the alert NetCheckerFindingOpen in incidents.rules.yml, so that Alertmanager merges the two.
+// labels are those of the alert NetCheckerFindingOpen in alerts.rules.yml, so that Alertmanager merges the two.
 // Only the severity changes during an incident.
 func (a *alerts) labels(f *diagnose.Finding) map[string]string {
 	l := f.AlertLabels()

@@ -1,7 +1,5 @@
-# kubectl apply -k deploy/monitoring, for the Prometheus operator; prometheus.yml and
-# netchecker.rules.yml are for a Prometheus without it, dashboards.yaml goes with both.
-# watchdog.yaml (watchdog.rules.yml without the operator) is opt-in.
-# These are the classic rules. ../kustomize/monitoring-pairs and alerts.rules.yml have one alert per finding.
+# Monitors, alert rules and dashboards for the Prometheus operator; watchdog.yaml is opt-in.
+# prometheus.yml and *.rules.yml are for a Prometheus without the operator.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -12,7 +12,7 @@ spec:
   podMetricsEndpoints:
     - interval: 15s
       port: probe
-      # deploy.sh: ${MONITOR_PARAMS}
+      params: {detail: [pairs]} # deploy.sh: ${MONITOR_PARAMS}
   namespaceSelector:
     matchNames:
       - netchecker # deploy.sh: - ${NS}

@@ -6,11 +6,11 @@ global:
   scrape_interval: 15s
   evaluation_interval: 15s
 
-# Recommended: name alerts.rules.yml and dashboards.rules.yml here instead, for one alert per finding.
 rule_files:
-  - netchecker.rules.yml
+  - alerts.rules.yml
+  - dashboards.rules.yml
 
-# Without the parameter detail, both jobs scrape the full set: see docs/sizing.md#metrics.
+# Give both jobs the same detail: see docs/sizing.md#metrics.
 scrape_configs:
   # With -web-config the server also wants, in this job, what of it applies:
   #   scheme: https

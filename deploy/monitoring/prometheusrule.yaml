@@ -9,24 +9,292 @@ metadata:
     # deploy.sh: ${MONITOR_LABELS}
     app.kubernetes.io/part-of: netchecker
 spec:
+  # One alert for each finding, a few for when there can be no findings, and the four of k8s-netchecker-server.
+  # A mesh is identified by the labels cluster and network_name, of which both may be absent. The chart narrows the
+  # selectors of network_name to the network of its release.
+  #
+  # Not every evaluator marks an ended series as stale, and Prometheus does not across its own restart. The series then
+  # lasts five more minutes. "and last_over_time" shortens that where it would fire or hide an alert.
   groups:
-    # The original's alerts, by their names, labels and thresholds.
-    - name: netchecker
+    - name: netchecker-incidents
+      interval: 15s
       rules:
+        # The one server whose findings count, with the time of its last scrape. In order of preference:
+        # the oldest leader; the last leader or its restored successor; any server of the last hour; one that is starting.
+        - record: netchecker:alerting_server
+          expr: |
+            max by (cluster, network_name, instance) (
+                netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}
+                and bottomk by (cluster, network_name) (1,
+                    0 * netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}
+                  + on (cluster, job, instance) group_left ()
+                    max by (cluster, job, instance) (process_start_time_seconds)
+                  and
+                    last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}[1m]))
+              or on (cluster, network_name)
+                topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|restored"}[2m]))
+              or on (cluster, network_name)
+                topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role!="starting"}[1h]))
+              or on (cluster, network_name)
+                topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=""}[1h])))
+        # The findings of that scrape. A repair ends one at once; a server's absence does not.
+        - record: netchecker:incident
+          expr: |
+            group by (cluster, network_name, finding, severity, kind, node, peer, network, cause) (
+                topk by (cluster, network_name, finding) (1,
+                    last_over_time(netchecker_incident_timestamp_seconds{network_name=""}[1h])
+                  >= on (cluster, network_name, instance) group_left ()
+                    topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""})))
+        # The same with the latest text. A record of it would have two series for one alert after a rewording.
+        # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
+        # that the server sends to Alertmanager itself.
+        - alert: NetCheckerFindingOpen
+          expr: |
+            group by (cluster, network_name, finding, severity, kind, node, peer, network, cause, title, detail, remediation, finding_url, runbook_url) (
+                topk by (cluster, network_name, finding) (1,
+                    last_over_time(netchecker_incident_timestamp_seconds{network_name=""}[1h])
+                  >= on (cluster, network_name, instance) group_left ()
+                    topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""})))
+          labels:
+            severity: "{{ $labels.severity }}"
+            # deploy.sh: ${RULE_LABELS}
+            cause: ""
+            title: ""
+            detail: ""
+            remediation: ""
+            finding_url: ""
+            runbook_url: ""
+          annotations:
+            summary: "{{ $labels.title }}"
+            description: "{{ $labels.detail }} {{ $labels.remediation }}"
+            title: "{{ $labels.title }}"
+            detail: "{{ $labels.detail }}"
+            remediation: "{{ $labels.remediation }}"
+            cause: "{{ $labels.cause }}"
+            finding_url: "{{ $labels.finding_url }}"
+            runbook_url: "{{ $labels.runbook_url }}"
+        # The findings that can explain the alerts below. A mild one hides nothing.
+        - record: netchecker:outage
+          expr: |
+            group by (cluster, network_name, severity) (
+                (
+                    netchecker:incident{network_name="", severity="critical"}
+                  or
+                    netchecker:incident{network_name="", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"}
+                )
+                and last_over_time(netchecker:incident{network_name=""}[1m]))
+        - record: netchecker:without_server
+          expr: |
+            (
+                group by (cluster, network_name) (netchecker:alerting_server{network_name=""} or netchecker_build_info{network_name=""})
+              or
+                absent(netchecker:alerting_server{network_name=""}) and absent(netchecker_build_info{network_name=""})
+            )
+            unless on (cluster, network_name) (
+                netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|follower"}
+                and last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=""}[2m]))
+        - alert: NetCheckerServerDown
+          expr: netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m])
+          for: 5m
+          labels:
+            severity: critical
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "No netchecker server reports findings"
+            description: "Faults and repairs go unnoticed. Check that Prometheus scrapes the server, and that its diagnosis is on: kubectl -n netchecker logs deployment/netchecker-server" # deploy.sh: description: "Faults and repairs go unnoticed. Check that Prometheus scrapes the server, and that its diagnosis is on: kubectl -n ${NS} logs deployment/netchecker-server"
+        # The server's counts without what is accepted or absent. There are none while all nodes are absent.
+        - record: netchecker:paths_expected
+          expr: |
+            sum by (cluster, network_name, state) (
+                (netchecker_paths{network_name=""} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name=""})
+              and on (cluster, network_name, instance)
+                topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""}))
+            unless on (cluster, network_name) (
+                netchecker_node_absent{network_name=""}
+              unless on (cluster, network_name)
+                netchecker_agents{network_name="", state=~"reporting|stale|absent"} > 0)
+        # Agents of k8s-netchecker-server report without joining the mesh. Where there are only those, no path is expected.
+        - record: netchecker:matrix_stale
+          expr: |
+            (
+                sum by (cluster, network_name) (netchecker:paths_expected{network_name="", state="unknown"})
+                > 0.5 * sum by (cluster, network_name) (netchecker:paths_expected{network_name=""})
+              or
+                sum by (cluster, network_name) (netchecker_agents{network_name="", state="reporting"}) == 0
+                and on (cluster, network_name) netchecker:paths_expected{network_name=""}
+                unless on (cluster, network_name) (
+                    sum by (cluster, network_name) (netchecker_agents{network_name=""}) == 0
+                  and on (cluster, network_name)
+                    ncagent_report_count_total{network_name=""})
+            )
+            and on (cluster, network_name) last_over_time(netchecker:paths_expected{network_name=""}[1m])
+        - alert: NetCheckerMatrixStale
+          expr: |
+            netchecker:matrix_stale{network_name=""} and last_over_time(netchecker:matrix_stale{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
+            unless on (cluster, network_name) (netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m]))
+          for: 5m
+          labels:
+            severity: critical
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "The state of most paths is unknown"
+            description: "The server has no recent results from most agents, so a fault would go unnoticed. Check the agents: kubectl -n netchecker get pods -o wide" # deploy.sh: description: "The server has no recent results from most agents, so a fault would go unnoticed. Check the agents: kubectl -n ${NS} get pods -o wide"
+        # An outage can keep agents from starting. Without any agent, NetCheckerMatrixStale fires instead.
+        - alert: NetCheckerCoverageGap
+          expr: |
+            group by (cluster, network_name) (
+                (
+                    netchecker_coverage_gap{network_name="", blocking="true", kind!~"network|node|dns"}
+                  or
+                    netchecker_coverage_gap{network_name="", blocking="true"}
+                    unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
+                )
+                and last_over_time(netchecker_coverage_gap{network_name=""}[2m]))
+            and on (cluster, network_name) netchecker_agents{network_name="", state="reporting"} > 0
+          for: 5m
+          labels:
+            severity: warning
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "Part of the cluster is not watched"
+            description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n netchecker matrix" # deploy.sh: description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n ${NS} matrix"
+        - alert: NetCheckerStoreFailing
+          expr: |
+            group by (cluster, network_name) (
+                netchecker_store_up{network_name=""} == 0 and last_over_time(netchecker_store_up{network_name=""}[2m])
+              or
+                netchecker_checkpoint_up{network_name=""} == 0 and last_over_time(netchecker_checkpoint_up{network_name=""}[2m]))
+            unless on (cluster, network_name) (netchecker:outage{network_name="", severity="critical"} and last_over_time(netchecker:outage{network_name=""}[1m]))
+          for: 5m
+          labels:
+            severity: warning
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "The netchecker server cannot write to its store"
+            description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n netchecker logs deployment/netchecker-server" # deploy.sh: description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n ${NS} logs deployment/netchecker-server"
+        # The rest falls back on the agents' series while there is no server, and no outage was known before.
+        - record: netchecker:fallback
+          expr: |
+            netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
+        # Agents forget the absences after two minutes without a server. The range outlasts their time limits.
+        - record: netchecker:node_recently_absent
+          expr: group by (cluster, network_name, node) (last_over_time(netchecker_node_absent{network_name=""}[30m]))
+        # An agent counts if it misses more nodes than were absent.
+        - record: netchecker:fallback_nodes_failing
+          expr: |
+            count by (cluster, network_name) (
+                max by (cluster, network_name, node) (netchecker_agent_unreachable_nodes{network_name=""})
+                > on (cluster, network_name) group_left ()
+                (count by (cluster, network_name) (netchecker:node_recently_absent{network_name=""}) or on (cluster, network_name) 0 * netchecker:fallback{network_name=""})
+              unless on (cluster, network_name, node)
+                netchecker:node_recently_absent{network_name=""})
+            and on (cluster, network_name) (netchecker:fallback{network_name=""} and last_over_time(netchecker:fallback{network_name=""}[1m]))
+        - alert: NetCheckerPathsFailing
+          expr: netchecker:fallback_nodes_failing{network_name=""} and last_over_time(netchecker:fallback_nodes_failing{network_name=""}[1m])
+          for: 2m
+          labels:
+            severity: critical
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "Paths from {{ $value }} nodes fail, and no netchecker server reports why"
+            description: "Traffic between nodes is lost. Restore the server for a diagnosis; until then, query netchecker_agent_unreachable_nodes > 0"
+        # Only the server knows for how many agents a service may fail. A count is cheap to remember for a day.
+        - record: netchecker:service_accepted
+          expr: count by (cluster, network_name, service) (group by (cluster, network_name, service, node) (netchecker_service_accepted{network_name="", network="pod", service=~"dns-(vip|nameserver).*"}))
+        - record: netchecker:dns_up
+          expr: |
+            min by (cluster, network_name, service, node) (netchecker_service_up{network_name="", network="pod", kind="dns-udp", service=~"dns-(vip|nameserver).*"})
+            and on (cluster, network_name) (netchecker:fallback{network_name=""} and last_over_time(netchecker:fallback{network_name=""}[1m]))
+            unless on (cluster, network_name, node) netchecker:node_recently_absent{network_name=""}
+        - alert: NetCheckerDNSFailing
+          expr: |
+            group by (cluster, network_name) (
+                count by (cluster, network_name, service) (netchecker:dns_up{network_name=""} == 0)
+                >= 0.5 * count by (cluster, network_name, service) (netchecker:dns_up{network_name=""})
+              unless
+                count by (cluster, network_name, service) (netchecker:dns_up{network_name=""} == 0)
+                <= max by (cluster, network_name, service) (max_over_time(netchecker:service_accepted{network_name=""}[1d])))
+            and on (cluster, network_name) last_over_time(netchecker:dns_up{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:fallback_nodes_failing{network_name=""} and last_over_time(netchecker:fallback_nodes_failing{network_name=""}[1m]))
+          for: 2m
+          labels:
+            severity: critical
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "DNS fails for pods on at least half of the nodes, and no netchecker server reports why"
+            description: "Names do not resolve. Check the DNS pods and restore the server; until then, query netchecker_service_up == 0"
+    # The alerts of k8s-netchecker-server, with its names, labels and thresholds. They leave out what an alert above
+    # reports, so that one fault pages once. The original's absent() is NetCheckerServerDown or NetCheckerMatrixStale.
+    - name: netchecker
+      interval: 15s
+      rules:
+        # Every server exports the series of every agent. Those of these servers would repeat each alert.
+        - record: netchecker:standby_server
+          expr: |
+            group by (cluster, network_name, instance) (netchecker_diagnosis_timestamp_seconds{network_name=""})
+            unless on (cluster, network_name, instance) netchecker:alerting_server{network_name=""}
+        # The nodes that are absent, or that a finding names. An outage can silence any node of the mesh, which the
+        # diagnosis then reports. It does not see the original's agents, whose nodes have no netchecker_node_info.
+        - record: netchecker:node_explained
+          expr: |
+            group by (cluster, network_name, node) (
+                netchecker:incident{network_name="", node!=""}
+              or
+                label_replace(netchecker:incident{network_name="", peer!=""}, "node", "$1", "peer", "(.*)")
+              or
+                netchecker_node_absent{network_name=""}
+              or
+                netchecker_node_info{network_name=""}
+                and on (cluster, network_name) (netchecker:outage{network_name=""} or netchecker:matrix_stale{network_name=""}))
+        # The same by the label of the ncagent series, with the agents whose silence is accepted.
+        - record: netchecker:agent_explained
+          expr: |
+            group by (cluster, network_name, agent) (
+                label_replace(netchecker:node_explained{network_name=""}, "agent", "$1-private_network", "node", "(.*)")
+              or
+                label_replace(netchecker:node_explained{network_name=""}, "agent", "$1-host_network", "node", "(.*)")
+              or
+                netchecker_silence_accepted{network_name="", agent!=""})
+        # A server that is cut off counts the reports that it misses, and exports them when it returns.
+        - record: netchecker:server_not_scraped
+          expr: |
+            netchecker:without_server{network_name=""} and netchecker:without_server{network_name=""} offset 2m
+            unless on (cluster, network_name) ncagent_error_count_total{network_name=""}
+        # Errors stay in the range for an hour after a repair, and so must their explanation.
+        # Here and below, "and" drops the series of a replaced server, whose last sample stays in the range.
         - alert: NetCheckerAgentErrors
-          expr: absent(ncagent_error_count_total) or increase(ncagent_error_count_total[1h]) > 10 unless on (agent, network_name) max_over_time(netchecker_silence_accepted[1h])
+          expr: |
+            increase(ncagent_error_count_total{network_name=""}[1h]) > 10 and ncagent_error_count_total{network_name=""}
+            unless on (cluster, network_name, instance) netchecker:standby_server{network_name=""}
+            unless on (cluster, network_name, agent) last_over_time(netchecker:agent_explained{network_name=""}[1h])
+            unless on (cluster, network_name) last_over_time(netchecker:server_not_scraped{network_name=""}[1h])
           for: 5m
           labels:
             severity: warning
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "A high number of errors in Netchecker is happening"
-            description: "{{ if $labels.agent }}{{ $value }} errors have been registered within the last hour for Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}){{ else }}No server exports the errors of any agent{{ end }}"
-        # The original asked for a report at all, of any agent: one that fell silent was never missed.
-        # Its other form, fewer than 15 reports in 5 minutes, was for a report every 15 seconds and is
-        # always true with one a minute. With AGENT_REPORT_INTERVAL above 300 the range must grow too.
+            description: "{{ $value }} errors have been registered within the last hour for Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }})"
+        # The original asked only for a report of any agent, and so missed one that fell silent. Its other form, fewer than
+        # 15 reports in 5 minutes, is always true with one a minute. A report interval above 300 s needs a longer range.
         - alert: NetCheckerReportsMissing
-          expr: absent(ncagent_report_count_total) or increase(ncagent_report_count_total[5m]) < 1 unless on (agent, network_name) netchecker_silence_accepted
+          expr: |
+            (
+                increase(ncagent_report_count_total{network_name=""}[5m]) < 1
+                unless on (cluster, network_name, instance) netchecker:standby_server{network_name=""}
+                unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=""}
+            )
+            or
+            (
+                group by (cluster, network_name) (
+                    netchecker_agents{network_name="", state="reporting"} > 0
+                    and on (cluster, network_name, instance) netchecker_store_up{network_name=""} == 1
+                    and on (cluster, network_name, instance) netchecker_pods_current{network_name=""} == 1)
+                unless on (cluster, network_name) ncagent_report_count_total{network_name=""}
+                unless on (cluster, network_name) (netchecker:outage{network_name=""} or netchecker:matrix_stale{network_name=""})
+            )
           for: 5m
           labels:
             severity: warning
@@ -34,183 +302,44 @@ spec:
           annotations:
             summary: "The number of agent reports is lower than expected"
             description: "{{ if $labels.agent }}Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has reported only {{ $value }} times for the last 5 minutes{{ else }}No server exports the reports of any agent{{ end }}"
-        # A jump stays within a range of 5 minutes for less than the 5 minutes that it must last, so
-        # the original's delta(…[5m]) could not fire on one: the range is 10 minutes here and below.
-        # "and" drops the series of a replaced server, whose last sample stays in the range.
+        # These faults delay every agent if they are at the node of the server or of a DNS pod.
+        - record: netchecker:delay_explained
+          expr: |
+            group by (cluster, network_name) (
+                netchecker:incident{network_name="", severity="critical"}
+              or
+                netchecker:incident{network_name="", kind=~"high_latency|link_slow|partial_loss|flow_blackhole|dns_failing|server_unreachable"})
+        # A jump stays within a range of 5 minutes for less than the 5 minutes that it must last, so the original's
+        # delta(…[5m]) could not fire on one: the range is 10 minutes here and below.
         # The URL has the name and the port that the agents were given, not always the default.
         - alert: NetCheckerTCPServerDelay
-          expr: absent(ncagent_http_probe_tcp_connection_time_ms) or delta(ncagent_http_probe_tcp_connection_time_ms{url=~"https?://[^/]+/api/v1/ping"}[10m]) > 100 and ncagent_http_probe_tcp_connection_time_ms
+          expr: |
+            delta(ncagent_http_probe_tcp_connection_time_ms{network_name="", url=~"https?://[^/]+/api/v1/ping"}[10m]) > 100
+            and ncagent_http_probe_tcp_connection_time_ms{network_name=""}
+            unless on (cluster, network_name, instance) netchecker:standby_server{network_name=""}
+            unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=""}
+            unless on (cluster, network_name) netchecker:delay_explained{network_name=""}
           for: 5m
           labels:
             severity: warning
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "TCP connection to Netchecker server takes too much time"
-            description: "{{ if $labels.agent }}Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) TCP connection time to Netchecker server has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long agents take to connect to it{{ end }}"
+            description: "Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) TCP connection time to Netchecker server has increased by {{ $value }} ms within the last 10 minutes"
         - alert: NetCheckerDNSSlow
-          expr: absent(ncagent_http_probe_dns_lookup_time_ms) or delta(ncagent_http_probe_dns_lookup_time_ms[10m]) > 300 and ncagent_http_probe_dns_lookup_time_ms
+          expr: |
+            delta(ncagent_http_probe_dns_lookup_time_ms{network_name=""}[10m]) > 300
+            and ncagent_http_probe_dns_lookup_time_ms{network_name=""}
+            unless on (cluster, network_name, instance) netchecker:standby_server{network_name=""}
+            unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=""}
+            unless on (cluster, network_name) netchecker:delay_explained{network_name=""}
           for: 5m
           labels:
             severity: warning
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "DNS lookup time is too high"
-            description: "{{ if $labels.agent }}DNS lookup time on Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long DNS lookups take{{ end }}"
-    # The agents confirm a loss before they call it failing, so what holds for two scrapes is no blip.
-    # The mesh of a second network has the label network_name. The chart makes a copy of this group for it.
-    # "and last_over_time" ends a series where an evaluator has written no stale marker for it.
-    - name: netchecker-paths
-      interval: 15s
-      rules:
-        # The paths that fail and are not accepted; network is that of the source.
-        # Servers and agents export the same series; one of them suffices, since an agent that is cut
-        # off cannot be scraped and a server that restarts knows nothing yet.
-        - record: netchecker:path_failing
-          expr: |
-            label_replace(
-                group by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"} == 0),
-                "network", "$1", "path", "(.*)-to-.*")
-            unless on (source, destination, path, family) netchecker_path_accepted{network_name=""}
-            unless on (source, network) label_replace(netchecker_silence_accepted{network_name=""}, "source", "$1", "node", "(.*)")
-        # Ordered pairs of nodes with failing paths, and how many of their paths on each network fail.
-        - record: netchecker:pair_paths_failing
-          expr: |
-            count by (source, destination, network) (
-                label_replace(netchecker:path_failing{network_name=""} and last_over_time(netchecker:path_failing{network_name=""}[1m]), "network", "pod", "path", "host-to-pod"))
-        # Nodes that most others have failing paths with, either way, on a network. How many there are
-        # is remembered for an hour: the server may be on the node that is cut off.
-        - record: netchecker:node_peers_failing
-          expr: |
-            count by (node, network) (
-                group by (node, peer, network) (
-                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
-                  or
-                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
-            > 0.5 * (scalar(max(max_over_time(netchecker_agents{network_name="", state="reporting"}[1h]))) - 1)
-        # The same within a pool that an accepted partition separates, for the pairs whose hosts reach each other.
-        # Only pod-to-pod paths count, since others may cross the partition. The pool's size is remembered only
-        # while no server is scraped, so that it ends with its entry.
-        - record: netchecker:pair_overlay_failing
-          expr: |
-            group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"} and last_over_time(netchecker:path_failing{network_name="", path="pod-to-pod"}[1m]))
-            unless on (source, destination) (netchecker:pair_paths_failing{network_name="", network="host"} and last_over_time(netchecker:pair_paths_failing{network_name="", network="host"}[1m]))
-        - record: netchecker:node_pool_peers_failing
-          expr: |
-            count by (node, network) (
-                group by (node, peer, network) (
-                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
-                  or
-                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
-            > on (node) group_left ()
-            0.5 * max by (node) (
-                netchecker_node_expected_peers{network_name=""}
-              or
-                max_over_time(netchecker_node_expected_peers{network_name=""}[1h]) unless on () netchecker_agents{network_name=""})
-        - alert: NetCheckerPairFailing
-          expr: (netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m])) > 0
-          for: 30s
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "Node {{ $labels.source }} does not reach node {{ $labels.destination }} on the {{ $labels.network }} network"
-            description: "{{ $value }} paths from {{ $labels.source }} to {{ $labels.destination }} fail: curl 'http://NODE:31081/api/v1/matrix?format=text&source={{ $labels.source }}&destination={{ $labels.destination }}'"
-        - alert: NetCheckerNodeOverlayFailing
-          expr: |
-            ((netchecker:node_peers_failing{network_name="", network="pod"} and last_over_time(netchecker:node_peers_failing{network_name="", network="pod"}[1m])) or (netchecker:node_pool_peers_failing{network_name=""} and last_over_time(netchecker:node_pool_peers_failing{network_name=""}[1m])))
-            unless on (node) (netchecker:node_peers_failing{network_name="", network="host"} and last_over_time(netchecker:node_peers_failing{network_name="", network="host"}[1m]))
-          for: 30s
-          labels:
-            severity: critical
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "The pod network of node {{ $labels.node }} is broken"
-            description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
-        # The two alerts above need series of paths.
-        - alert: NetCheckerPathsNotScraped
-          expr: group(netchecker_detail_info{network_name="", detail="nodes"} and last_over_time(netchecker_detail_info{network_name="", detail="nodes"}[2m]))
-          for: 5m
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "NetCheckerPairFailing and NetCheckerNodeOverlayFailing cannot fire"
-            description: "The server is scraped with detail=nodes, which has no paths. Scrape with detail=pairs, or load the recommended rules instead of the classic ones"
-        - alert: NetCheckerFindingOpen
-          expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""} and last_over_time(netchecker_finding{network_name=""}[2m])) > 0
-          for: 30s
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "{{ $labels.kind }} on {{ $labels.node }}{{ with $labels.peer }} with {{ . }}{{ end }}{{ with $labels.cause }}: {{ . }}{{ end }}"
-            description: "The evidence and what to do: curl 'http://NODE:31081/api/v1/findings'"
-        - alert: NetCheckerServiceFailing
-          expr: |
-            min by (node, network, service, kind) (netchecker_service_up{network_name=""}) == 0
-            unless on (node, network, service) netchecker_service_accepted{network_name=""}
-            unless on (node, network) netchecker_silence_accepted{network_name=""}
-          for: 1m
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "{{ $labels.service }} does not answer the {{ $labels.network }} network of node {{ $labels.node }}"
-            description: "The {{ $labels.kind }} probes of {{ $labels.service }} from node {{ $labels.node }} are lost in a row"
-        - alert: NetCheckerMatrixStale
-          expr: |
-            absent(netchecker_paths{network_name=""})
-            or
-            max(
-                sum by (instance) (netchecker_paths{network_name="", state="unknown"} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name="", state="unknown"})
-                /
-                sum by (instance) (netchecker_paths{network_name=""} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name=""})) > 0.5
-            or
-            max(rate(netchecker_rows_accepted_total{network_name=""}[2m])) == 0
-          for: 2m
-          labels:
-            severity: critical
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "The state of most paths is unknown"
-            description: "The server cannot be scraped, or it has no recent rows from most agents: paths that look fine may be failing"
-        - alert: NetCheckerAgentsMissing
-          expr: max by (network) (sum by (instance, network) (netchecker_agents{network_name="", state=~"stale|absent"} - netchecker_agents_accepted{network_name=""} or netchecker_agents{network_name="", state=~"stale|absent"})) > 0
-          for: 2m
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "{{ $value }} agents of the {{ $labels.network }} network do not report"
-            description: "Which ones: curl 'http://NODE:31081/api/v1/connectivity_check'; then kubectl -n netchecker get pods -o wide"
-        - alert: NetCheckerCoverageGap
-          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="true"}[2m]))
-          for: 5m
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "Part of the cluster is not watched: {{ $labels.kind }} {{ $labels.subject }}"
-            description: "A fault there would go unnoticed. For the reason and the remedy, run: netcheck matrix"
-        # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
-        - alert: NetCheckerCoverageLimited
-          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"}[2m]))
-          for: 15m
-          labels:
-            severity: info
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "Coverage is limited: {{ $labels.kind }} {{ $labels.subject }}"
-            description: "Faults may be found later or without a cause. For the reason and the remedy, run: netcheck matrix"
-        - alert: NetCheckerStoreFailing
-          expr: min(netchecker_store_up{network_name=""}) == 0
-          for: 1m
-          labels:
-            severity: warning
-            # deploy.sh: ${RULE_LABELS}
-          annotations:
-            summary: "The server cannot keep the agents' reports"
-            description: "Paths are still watched, but connectivity_check cannot tell which agents are absent. The reason: curl 'http://NODE:31081/readyz'"
+            description: "DNS lookup time on Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has increased by {{ $value }} ms within the last 10 minutes"
 ---
 # An evaluator that rejects a rule skips its whole object, so the dashboards' rules stand apart from the alerts.
 apiVersion: monitoring.coreos.com/v1
@@ -270,30 +399,12 @@ spec:
           expr: sum by (service, kind, network, le) (rate(netchecker_service_duration_seconds_bucket{network_name=""}[5m]))
         - record: source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m
           expr: sum by (source_zone, destination_zone, network, le) (rate(netchecker_zone_rtt_seconds_bucket{network_name=""}[5m]))
-        # Round trips between zones, of the paths that have series. The dashboards before 2.4.0 read it.
-        - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
-          expr: |
-            quantile by (source_zone, destination_zone, path) (0.5,
-                avg by (source, destination, path, family) (netchecker_path_rtt_seconds{network_name="", probe="udp"})
-              * on (source) group_left (source_zone)
-                label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
-              * on (destination) group_left (destination_zone)
-                label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
-        # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
-        # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
+        # The mean round trip of all agents, at any size of the cluster.
         - record: path_probe:netchecker_agent_rtt_seconds:mean5m
           expr: |
-            (
-                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
-              or
-                sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
-            )
+            sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
             /
-            (
-                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
-              or
-                sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
-            )
+            sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
         - record: probe:netchecker_agent_probes_lost:ratio_rate5m
           expr: |
             sum by (probe) (rate(netchecker_agent_probes_lost_total{network_name=""}[5m]))

@@ -13,7 +13,7 @@ spec:
   endpoints:
     - interval: 15s
       port: http-metrics
-      # deploy.sh: ${MONITOR_PARAMS}
+      params: {detail: [pairs]} # deploy.sh: ${MONITOR_PARAMS}
       honorLabels: true # or the operator's target label "service" replaces that of netchecker_service_up
       # deploy.sh: ${MONITOR_WEB}
   namespaceSelector:

@@ -25,6 +25,5 @@ networkPolicy:
 # These need the Prometheus operator.
 monitoring:
   enabled: true
-  detail: pairs
   caSecret: netchecker-scrape
   authSecret: netchecker-scrape

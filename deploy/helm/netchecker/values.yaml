@@ -284,14 +284,11 @@ networkPolicy:
   ingress: []
 
 monitoring:
-  # Create the monitors, the Role that Prometheus needs and the rules with one alert for each finding; they need
-  # the Prometheus operator. [MON_RULES=incidents]
+  # Create the monitors, the Role that Prometheus needs and the alert rules; they need the Prometheus operator.
   enabled: false
-  # The same with the classic rules, which alert for each pair and service. monitoring.enabled replaces them.
-  create: false
-  # How many series the monitors ask for: full, pairs (recommended) or nodes. Without monitors, it is the servers'
-  # annotation prometheus.io/param_detail. [MON_DETAIL]
-  detail: full
+  # How many series the monitors ask for: pairs, nodes or full. Without monitors, it is the servers' annotation
+  # prometheus.io/param_detail. [MON_DETAIL]
+  detail: pairs
   # Time between two scrapes. The rules need one at least every minute.
   interval: 15s
   # Time limit of a scrape; empty for that of Prometheus.

@@ -1,7 +1,5 @@
-# The recommended set-up for the Prometheus operator: ../monitoring with fewer series.
+# Another name for ../monitoring, which scrapes with detail=pairs.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../monitoring
-components:
-  - ../detail-pairs

@@ -27,7 +27,7 @@ type output struct {
 }
 
 func outputs() []output {
-	monitoring := chart.Values{"monitoring": chart.Values{"create": true, "watchdog": true}}
+	monitoring := chart.Values{"monitoring": chart.Values{"enabled": true, "watchdog": true}}
 	return []output{
 		{path: "base/agent.yaml", template: "agents.yaml", only: "  name: netchecker-agent"},
 		{path: "base/agent-hostnet.yaml", template: "agents.yaml", only: "  name: netchecker-agent-hostnet"},
@@ -50,8 +50,6 @@ func outputs() []output {
 		{"monitoring/podmonitor.yaml", "monitoring.yaml", "kind: PodMonitor", monitoring},
 		{"monitoring/servicemonitor.yaml", "monitoring.yaml", "kind: ServiceMonitor", monitoring},
 		{"monitoring/prometheusrule.yaml", "monitoring.yaml", "kind: PrometheusRule",
-			chart.Values{"monitoring": chart.Values{"create": true}}},
-		{"kustomize/monitoring/prometheusrule.yaml", "monitoring.yaml", "kind: PrometheusRule",
 			chart.Values{"monitoring": chart.Values{"enabled": true}}},
 		{"monitoring/watchdog.yaml", "monitoring.yaml", "  name: netchecker-watchdog", monitoring},
 	}
@@ -85,10 +83,8 @@ func generate() (map[string]string, error) {
 	}
 	for path, source := range map[string]string{
 		"base/crd.yaml":                   "crd.yaml",
-		"monitoring/alerts.rules.yml":     "incidents.rules.yml",
+		"monitoring/alerts.rules.yml":     "alerts.rules.yml",
 		"monitoring/dashboards.rules.yml": "dashboards.rules.yml",
-		"monitoring/incidents.rules.yml":  "incidents.rules.yml",
-		"monitoring/netchecker.rules.yml": "netchecker.rules.yml",
 		"monitoring/watchdog.rules.yml":   "watchdog.rules.yml",
 	} {
 		text, err := helm.Files.ReadFile("netchecker/files/" + source)
@@ -97,10 +93,6 @@ func generate() (map[string]string, error) {
 		}
 		files[path] = fmt.Sprintf(header, "helm/netchecker/files/"+source) + string(text)
 	}
-	// These two files were released with the dashboards' rules.
-	_, dashboardRules, _ := strings.Cut(files["monitoring/dashboards.rules.yml"], "\ngroups:")
-	files["monitoring/incidents.rules.yml"] += dashboardRules
-	files["monitoring/netchecker.rules.yml"] += dashboardRules
 	files["helm/netchecker/files/finding-names.yaml"] = fmt.Sprintf(header, "package causes") +
 		yamlList("kind", causes.Kinds()) + yamlList("cause", causes.Causes())
 	return files, nil

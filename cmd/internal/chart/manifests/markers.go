@@ -77,8 +77,8 @@ func markers() []marker {
 		{files: "monitoring/", line: `^- netchecker$`, becomes: "- <NS>"},
 		{files: "monitoring/[^a]", line: `^app\.kubernetes\.io/name:`, followedBy: []string{"MONITOR_LABELS"}},
 		{files: "monitoring/", line: `^severity:`, followedBy: []string{"RULE_LABELS"}},
-		{files: "kustomize/monitoring/", line: `-n netchecker `, becomes: "-n <NS> "},
-		{files: "(service|pod)monitor", line: `^port:`, followedBy: []string{"MONITOR_PARAMS"}},
+		{files: "monitoring/prometheusrule", line: `-n netchecker `, becomes: "-n <NS> "},
+		{files: "(service|pod)monitor", line: `^params: .*`, becomes: "<MONITOR_PARAMS>"},
 		{files: "servicemonitor", line: `^honorLabels:`, followedBy: []string{"MONITOR_WEB"}},
 	}
 }

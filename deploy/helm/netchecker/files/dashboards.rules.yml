@@ -50,31 +50,12 @@ groups:
       - record: source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m
         expr: sum by (source_zone, destination_zone, network, le) (rate(netchecker_zone_rtt_seconds_bucket{network_name=""}[5m]))
 
-      # Round trips between zones, of the paths that have series. The dashboards before 2.4.0 read it.
-      - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
-        expr: |
-          quantile by (source_zone, destination_zone, path) (0.5,
-              avg by (source, destination, path, family) (netchecker_path_rtt_seconds{network_name="", probe="udp"})
-            * on (source) group_left (source_zone)
-              label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
-            * on (destination) group_left (destination_zone)
-              label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
-
-      # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
-      # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
+      # The mean round trip of all agents, at any size of the cluster.
       - record: path_probe:netchecker_agent_rtt_seconds:mean5m
         expr: |
-          (
-              sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
-            or
-              sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
-          )
+          sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
           /
-          (
-              sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
-            or
-              sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
-          )
+          sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
 
       - record: probe:netchecker_agent_probes_lost:ratio_rate5m
         expr: |

@@ -1,3 +1,12 @@
+{{- /* Not empty if the release has monitors and rules. monitoring.create is an alias of monitoring.enabled. */}}
+{{- define "netchecker.isMonitored" -}}
+{{- if or (get .Values.monitoring "enabled") (get .Values.monitoring "create") }}true{{ end }}
+{{- end }}
+
+{{- define "netchecker.detail" -}}
+{{ get .Values.monitoring "detail" | default "pairs" }}
+{{- end }}
+
 {{- /* The namespace of monitors and rules. OpenShift's Prometheus confines each to the namespace that it is in. */}}
 {{- define "netchecker.monitoringNamespace" -}}
 {{- $m := .Values.monitoring }}
@@ -17,28 +26,11 @@
 {{- join "," $items }}
 {{- end }}
 
-{{- /* The rules of monitoring.enabled for this release's network. */}}
-{{- define "netchecker.incidentRules" -}}
+{{- /* The alert rules for this release's network. */}}
+{{- define "netchecker.alertRules" -}}
 {{- $network := include "netchecker.network" . }}
-{{- $rules := .Files.Get "files/incidents.rules.yml" | replace "network_name=~\".*\"" (printf "network_name=%q" $network) }}
+{{- $rules := .Files.Get "files/alerts.rules.yml" | replace "network_name=~\".*\"" (printf "network_name=%q" $network) }}
 {{- replace "-n netchecker " (printf "-n %s " .Release.Namespace) $rules }}
-{{- end }}
-
-{{- /* The rules of monitoring.create. For a second network, those about paths select its series and add its label. */}}
-{{- define "netchecker.classicRules" -}}
-{{- with $name := include "netchecker.network" . }}
-{{- $rules := $.Files.Get "files/netchecker.rules.yml" | replace "network_name=\"\"" (printf "network_name=%q" $name) }}
-{{- $rules = replace "NODE:31081" (printf "netchecker-service.%s:%v" $.Release.Namespace $.Values.server.port) $rules }}
-{{- $rules = replace "-n netchecker " (printf "-n %s " $.Release.Namespace) $rules }}
-{{- $group := index (fromYaml $rules).groups 1 }}
-{{- range $group.rules }}
-{{- $_ := set . "labels" (set (get . "labels" | default dict) "network_name" $name) }}
-{{- with get . "annotations" }}{{ $_ := set . "summary" (printf "Network %s: %s" $name .summary) }}{{ end }}
-{{- end }}
-{{- toYaml (dict "groups" (list $group)) }}
-{{- else }}
-{{- .Files.Get "files/netchecker.rules.yml" }}
-{{- end }}
 {{- end }}
 
 {{- /* A rule file with the labels and delays of the values, as (list . TEXT). Without any it keeps its comments. */}}
@@ -79,7 +71,6 @@
 {{- define "netchecker.scrape" -}}
 {{- $m := (first .).Values.monitoring }}
 {{- $settings := dict }}
-{{- with get $m "detail" }}{{ if ne . "full" }}{{ $_ := set $settings "params" (dict "detail" (list .)) }}{{ end }}{{ end }}
 {{- with get $m "scrapeTimeout" }}{{ $_ := set $settings "scrapeTimeout" . }}{{ end }}
 {{- with get $m "relabelings" }}{{ $_ := set $settings "relabelings" . }}{{ end }}
 {{- with concat (last .) (get $m "metricRelabelings" | default list) }}{{ $_ := set $settings "metricRelabelings" . }}{{ end }}

@@ -1,6 +1,6 @@
-{{- if or (get .Values.monitoring "enabled") .Values.monitoring.create }}
+{{- if include "netchecker.isMonitored" . }}
 {{- $namespace := include "netchecker.monitoringNamespace" . }}
-{{- $rules := include (empty (get .Values.monitoring "enabled") | ternary "netchecker.classicRules" "netchecker.incidentRules") . }}
+{{- $rules := include "netchecker.alertRules" . }}
 {{- $alerts := list "NetCheckerWatchdog" }}
 {{- range regexFindAll "alert: NetChecker[A-Za-z]+" $rules -1 }}{{ $alerts = append $alerts (trimPrefix "alert: " .) }}{{ end }}
 {{- range $name, $_ := get .Values.monitoring "rules" | default dict }}
@@ -54,6 +54,7 @@ spec:
   endpoints:
     - interval: {{ include "netchecker.interval" . }}
       port: http-metrics
+      params: {detail: [{{ include "netchecker.detail" . }}]}
       honorLabels: true # or the operator's target label "service" replaces that of netchecker_service_up
       {{- $own := list }}
       {{- if eq (include "netchecker.platform" .) "openshift" }}{{/* Its Prometheus overrides honorLabels. */}}
@@ -90,6 +91,7 @@ spec:
   podMetricsEndpoints:
     - interval: {{ include "netchecker.interval" . }}
       port: probe
+      params: {detail: [{{ include "netchecker.detail" . }}]}
       {{- include "netchecker.scrape" (list . list) | nindent 6 }}
   namespaceSelector:
     matchNames:

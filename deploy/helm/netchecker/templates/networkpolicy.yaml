@@ -55,7 +55,7 @@ spec:
             matchLabels:
               policy-group.network.openshift.io/host-network: ""
         {{- end }}
-    {{- if or (get .Values.monitoring "enabled") .Values.monitoring.create }}
+    {{- if include "netchecker.isMonitored" . }}
     - ports:
         - protocol: TCP
           port: {{ .Values.server.port }}

@@ -44,8 +44,8 @@ spec:
     metadata:
       {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.server.port) }}
       {{- if .Values.server.webConfig.tls }}{{ $_ := set $scrape "prometheus.io/scheme" "https" }}{{ end }}
-      {{- $detail := get .Values.monitoring "detail" | default "full" }}
-      {{- if not (or (eq $detail "full") (get .Values.monitoring "enabled") .Values.monitoring.create) }}
+      {{- $detail := include "netchecker.detail" . }}
+      {{- if not (or (eq $detail "pairs") (include "netchecker.isMonitored" .)) }}
       {{- $_ := set $scrape "prometheus.io/param_detail" $detail }}
       {{- end }}
       {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $scrape) | nindent 6 }}
@@ -167,7 +167,7 @@ spec:
             {{- with .Values.notifications.alertmanager }}
             {{- with .urls }}
             - {{ join "," . | printf "-alertmanager-urls=%s" | quote }}
-            {{- if get $.Values.monitoring "enabled" }}
+            {{- if include "netchecker.isMonitored" $ }}
             - -alert-resolve-delay=90s
             {{- end }}
             {{- with include "netchecker.alertLabels" $ }}
