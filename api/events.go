@@ -37,7 +37,7 @@ func (s *Server) getEvents(c echo.Context) error {
 	refusal := fmt.Sprintf("%d streams are open, the most that are served: poll /api/v1/overview instead", maxStreams)
 	return serveStream(c, s.streams, "text/event-stream", refusal,
 		func(ctx context.Context, control *http.ResponseController) error {
-			return s.stream(ctx, c.Response(), control, have)
+			return s.stream(ctx, c.Response(), control, have, IsAnonymous(c.Request()))
 		})
 }
 
@@ -74,7 +74,7 @@ func serveStream(
 }
 
 func (s *Server) stream(
-	ctx context.Context, w http.ResponseWriter, control *http.ResponseController, have uint64,
+	ctx context.Context, w http.ResponseWriter, control *http.ResponseController, have uint64, isAnonymous bool,
 ) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -87,7 +87,7 @@ func (s *Server) stream(
 			return nil
 		case <-timer.C:
 		}
-		f := s.frame()
+		f := s.frame().For(isAnonymous)
 		if f.Version != have || time.Since(last) >= tickEvery {
 			_ = control.SetWriteDeadline(time.Now().Add(eventTime))
 			if err := writeEvent(w, f, have); err != nil {

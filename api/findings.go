@@ -63,6 +63,7 @@ func (s *Server) getFindings(c echo.Context) error {
 			answer.Findings = append(answer.Findings, found[i])
 		}
 	}
+	answer.Findings = readable(c, answer.Findings)
 	answer.LeftOut = len(found) - len(answer.Findings)
 	if at.IsZero() {
 		answer.Entries = view.Acceptance().Entries
@@ -95,7 +96,7 @@ func (s *Server) getFinding(c echo.Context) error {
 	if !at.IsZero() && !hasFinding(open, named[0].ID) {
 		return errNotOpen(handle, &named[0], at)
 	}
-	return sendJSON(c, "finding", &named[0])
+	return sendJSON(c, "finding", &readable(c, named[:1])[0])
 }
 
 // findingsAt returns the view and the open findings of a moment, or of now for the zero time.

@@ -11,7 +11,8 @@ info:
     `/api/v1/agents/…` and `/api/v1/connectivity_check` are as they were in k8s-netchecker-server.
 
     Every request with GET also works with HEAD. A path that is not described is answered 404 and a method 405, both with
-    such an error. A server with passwords (`-web-config`) answers requests without one with 401 in plain text.
+    such an error. A client on another host needs the server's password for `/api/v1/explain` and `/api/v1/throughput`,
+    and gets findings in `brief` without it. A server with users in `-web-config` answers anonymous requests with 401 in plain text.
     The examples are answers of a lab of three nodes in which node3 has closed udp/8472, unless they say otherwise.
     Their lists and probes are shortened.
 security:
@@ -356,6 +357,7 @@ paths:
                       - Icmp6.InDestUnreachs
                 compared: 1
         "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/NoHistory"}
         "500": {$ref: "#/components/responses/Broken"}
         "503": {$ref: "#/components/responses/Busy"}
@@ -700,6 +702,7 @@ paths:
                 rtt_ms: 0.478
                 held_up: []
         "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
         "502": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
         "504": {$ref: "#/components/responses/Error"}
@@ -1088,7 +1091,7 @@ webhooks:
         default: {description: sent again until it is accepted}
 components:
   securitySchemes:
-    password: {type: http, scheme: basic, description: of `-web-config`}
+    password: {type: http, scheme: basic, description: "that of `-password-file` with any user name, or a user of `-web-config`"}
   parameters:
     state:
       name: state
@@ -1632,6 +1635,7 @@ components:
         key: {type: string, description: "the label `finding` of its alert, which is the same when the fault comes back; absent in findings that releases up to 2.3.0 stored"}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
         last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart, and if it closed in that state"}
+        brief: {const: true, description: "present if the client lacks the password: `summary` is the title, and detail, steps, evidence and walk are withheld"}
         merged_into: {type: string, description: "present if it closed without a repair: the id of the open finding that it is a part of"}
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
         title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}
@@ -1925,6 +1929,7 @@ components:
         generated_at: {$ref: "#/components/schemas/Time"}
         verdict: {$ref: "#/components/schemas/Verdict"}
         verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
+        brief: {const: true, description: "present if the client lacks the password, and so gets each finding in brief"}
         verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
         verdict_headline: {type: string, description: "the worst fault in a few words; left out if there is none"}
         verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}

@@ -90,6 +90,7 @@ func (s *Server) getOverview(c echo.Context) error {
 		}
 		f = show.DrawFrame(pastMatrix(view, found), nil)
 	}
+	f = f.For(IsAnonymous(c.Request()))
 	c.Response().Header().Set("Cache-Control", "no-store")
 	body := f.Message(have)
 	if wantsZip(c, body) {

@@ -81,6 +81,9 @@ func (s *Server) getHistory(c echo.Context) error {
 	if q.After == "" {
 		out.Findings = s.pastFindings(&q)
 	}
+	if IsAnonymous(c.Request()) {
+		out.Withhold()
+	}
 	h := c.Response().Header()
 	h.Set("Cache-Control", "no-store")
 	h.Set("Content-Type", "application/json")

@@ -180,6 +180,9 @@ func (s *Server) getMatrix(c echo.Context) error {
 			return err
 		}
 	}
+	if IsAnonymous(c.Request()) {
+		m.Withhold()
+	}
 	h := c.Response().Header()
 	h.Set("Cache-Control", "no-store")
 	switch q.format {

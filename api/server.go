@@ -155,6 +155,8 @@ type Config struct {
 	AllowUnsigned bool
 	// CheckSender is as in trust.Config.
 	CheckSender func(m *wire.Message) error
+	// Authorizes reports whether a client may read evidence and start traffic; nil if every client may.
+	Authorizes func(*http.Request) bool
 
 	// Peers are the addresses of the agents; the server adds those where agents proved who they are. Nil for none.
 	Peers *guard.Peers
@@ -321,7 +323,7 @@ func (s *Server) Handler() http.Handler {
 	e.Logger.SetOutput(io.Discard)         // what goes wrong is said to s.log or to the client
 	e.HTTPErrorHandler = s.answerError
 	e.Pre(normalizeURL)
-	e.Use(s.recovered)
+	e.Use(s.recovered, s.authorize)
 	read := func(path string, h echo.HandlerFunc, m ...echo.MiddlewareFunc) {
 		e.Match([]string{http.MethodGet, http.MethodHead}, path, h, m...)
 	}

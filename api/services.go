@@ -20,5 +20,9 @@ func (s *Server) getServices(c echo.Context) error {
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
-	return sendJSON(c, "services", show.ServicesOf(view, node))
+	services := show.ServicesOf(view, node)
+	if IsAnonymous(c.Request()) {
+		services.Withhold()
+	}
+	return sendJSON(c, "services", services)
 }

@@ -39,6 +39,8 @@ type Frame struct {
 	accepted *mesh.PathMask
 	// hasFamilies says that the mesh has both address families.
 	hasFamilies bool
+	// public is the frame of anonymous clients, with the same versions and rows.
+	public *Frame
 
 	mu       sync.Mutex // guards the two below
 	messages map[uint64][]byte
@@ -86,6 +88,12 @@ func (r *frameRow) looksLike(other *frameRow) bool {
 
 // DrawFrame makes the frame that follows prev, which is nil for the first. It draws only the rows that have changed.
 func DrawFrame(m *Matrix, prev *Frame) *Frame {
+	f := drawFrame(m, prev)
+	f.public = f.withheld(*m)
+	return f
+}
+
+func drawFrame(m *Matrix, prev *Frame) *Frame {
 	if prev == nil {
 		prev = &Frame{Version: firstVersion()}
 	}

@@ -39,4 +39,6 @@ type Matrix struct {
 	Leaving map[string]bool
 	// Proves says that agents prove who they are in gossip here.
 	Proves bool
+
+	isWithheld bool
 }

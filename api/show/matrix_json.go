@@ -160,7 +160,7 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 	}
 	m.services(j, `,"services":[`, a, a.Services)
 	if len(a.Checks) > 0 {
-		m.services(j, `,"checks":[`, a, a.Checks)
+		m.services(j, `,"checks":[`, a, m.checksOf(a))
 	}
 	j.raw("}")
 }

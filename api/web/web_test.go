@@ -86,8 +86,8 @@ func TestThePageIsWholeAndSmall(t *testing.T) {
 		}
 	}
 	t.Logf("%d files, %.1f KiB compressed", len(seen), float64(size)/1024)
-	if len(seen) < 10 || size > 62<<10 {
-		t.Errorf("%d files of %d bytes compressed, want all and at most 62 KiB", len(seen), size)
+	if len(seen) < 10 || size > 80<<10 {
+		t.Errorf("%d files of %d bytes compressed, want all and at most 80 KiB", len(seen), size)
 	}
 }
 

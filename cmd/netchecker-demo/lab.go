@@ -32,9 +32,7 @@ func labStage(ctx context.Context, out io.Writer) (*stage, error) {
 		return nil, errors.Join(err, os.RemoveAll(logs))
 	}
 	end := func() error { return errors.Join(l.Close(), os.RemoveAll(logs)) }
-	server := l.ServerPod()
-	address := fmt.Sprintf("%s:%d", server.Addr, lab.ServerPort)
-	if _, err := l.Forward(ctx, demoServer, server.Namespace, address); err != nil {
+	if _, err := l.Forward(ctx, demoServer, l.ServerPod().Namespace, cluster.LoopbackAddress); err != nil {
 		return nil, errors.Join(fmt.Errorf("the demonstration's server answers on %s: %w", demoServer, err), end())
 	}
 	c, err := cluster.Start(ctx, l, cluster.Config{Bin: filepath.Dir(self), Logs: logs})

@@ -50,7 +50,9 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	f.logging.Register(fs)
 	fs.StringVar(&c.Endpoint, "endpoint", c.Endpoint, "`host:port` or :port to serve on")
 	fs.StringVar(&c.WebConfig, "web-config", "", "`file` with TLS and basic auth, in the format of "+
-		"Prometheus's exporters, read again when it changes; plain HTTP and no password without it")
+		"Prometheus's exporters, read again when it changes; its users replace -password-file, and apply to all routes")
+	fs.StringVar(&c.PasswordFile, "password-file", "", "`file` with the password that other hosts need for evidence "+
+		"and throughput tests, read again when it changes; default one that is generated in -data-dir")
 	fs.Func("web-hosts", "`names` under which browsers may open the page without a password, separated by commas; "+
 		"a leading dot allows all subdomains", func(text string) (err error) {
 		c.WebHosts, err = webHosts(text)
@@ -170,6 +172,7 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 		return &cli.UsageError{Err: err}
 	}
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
+	cfg.IsPlainHost = cli.IsPlainHost(getenv)
 	cli.LimitMemory(cfg.Log)
 	cli.ReduceWakeUps(cfg.Log)
 	go cli.LimitHeadroom(ctx)

@@ -104,6 +104,10 @@ type Config struct {
 	AgentAccounts []string
 	// WebConfig is the file that makes it HTTPS, with a password or both; "" for plain HTTP to everybody.
 	WebConfig string
+	// PasswordFile holds the password for evidence and throughput tests; "" generates one in DataDir.
+	PasswordFile string
+	// IsPlainHost is set outside a pod.
+	IsPlainHost bool
 	// WebHosts are names under which browsers may open the page without a password, besides those of nodes. One that
 	// begins with a dot stands for all below it.
 	WebHosts []string
@@ -174,6 +178,7 @@ type Server struct {
 	matrix *mesh.Matrix
 	gossip *gossip.Gossip
 	trust  *credentials
+	access *access
 	kube   *kubernetes
 	tls    bool // it speaks HTTPS
 	peers  guard.Peers
@@ -240,6 +245,9 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	if err := s.makeDataDir(); err != nil {
+		return err
+	}
+	if s.access, err = newAccess(&s.cfg, s.tls); err != nil {
 		return err
 	}
 	kept, closeStore, err := s.openStore()
@@ -310,6 +318,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	g.Go(func() error { return s.trust.follow(ctx, s) })
 	g.Go(func() error { return s.trust.followMasters(ctx, s) })
 	g.Go(func() error { return s.followIdentity(ctx) })
+	g.Go(func() error { return s.access.follow(ctx) })
 	g.Go(func() error { return s.followAccepted(ctx) })
 	if s.history != nil {
 		g.Go(func() error { return s.record(ctx, face.View) })
@@ -392,6 +401,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Trips:           &s.trips,
 		AllowUnsigned:   s.cfg.AllowUnsigned,
 		CheckSender:     s.checkSender,
+		Authorizes:      s.access.authorizes,
 		ToleratedLoss:   s.cfg.ToleratedLoss,
 		ToleratedZones:  s.cfg.ToleratedZones,
 		ReportTTL:       s.cfg.ReportTTL,

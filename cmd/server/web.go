@@ -51,11 +51,16 @@ func checkWeb(file string, log *slog.Logger) error {
 		return fmt.Errorf("-web-config %q: %w", file, yamlfile.Explain(file, err))
 	}
 	c := readWeb(file)
-	if len(c.Users) == 0 && c.TLSConfig.ClientAuth != "RequireAndVerifyClientCert" {
-		log.Warn("-web-config names no basic_auth_users: the API and the page need no password",
+	if !authenticates(c, c.TLSConfig.IsEnabled()) {
+		log.Warn("-web-config names no basic_auth_users: the matrix and the metrics need no password",
 			"file", file, "https", c.TLSConfig.IsEnabled())
 	}
 	return nil
+}
+
+// authenticates reports whether a web configuration admits only clients with a password or a certificate.
+func authenticates(c web.Config, isTLS bool) bool {
+	return len(c.Users) > 0 || isTLS && c.TLSConfig.ClientAuth == "RequireAndVerifyClientCert"
 }
 
 // hasTLS reports whether a web configuration makes it HTTPS, which is settled when the server starts.

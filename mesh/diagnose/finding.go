@@ -71,6 +71,8 @@ type Finding struct {
 	Extent *accept.Extent `json:"extent,omitempty"`
 	// Accepted is the entry of the accepted findings that matches it; nil for none.
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
+	// IsBrief is set if the server has withheld the detail, the steps and the evidence from a client without its password.
+	IsBrief bool `json:"brief,omitempty"`
 }
 
 // Labels identify an alert, together with the finding's key. They stay those with which the finding opened, until its

@@ -138,7 +138,8 @@ var findingStart = regexp.MustCompile(`\n\n\S`)
 func (u *cure) checkLengths() error {
 	const most = 150
 	// The exit status reports the findings, and any other failure is in the output.
-	out, _ := u.c.Lab.Run(u.c.Lab.ServerPod().Namespace, u.c.Program("netcheck"), "findings", "--server", u.c.URL())
+	out, _ := u.c.Lab.Run(u.c.Lab.ServerPod().Namespace, u.c.Program("netcheck"), "findings",
+		"--server", cluster.LoopbackURL)
 	for _, text := range findingStart.Split(out, -1) {
 		if words := len(strings.Fields(text)); words > most {
 			return fmt.Errorf("%d words: %s", words, text)
@@ -312,7 +313,7 @@ func saveFindings(c *cluster.Cluster, name string) error {
 		return err
 	}
 	for extension, flags := range map[string][]string{".txt": nil, ".json": {"-o", "json"}} {
-		args := append([]string{"findings", "--server", c.URL()}, flags...)
+		args := append([]string{"findings", "--server", cluster.LoopbackURL}, flags...)
 		// The exit status reports the findings, and any other failure is in the output.
 		out, _ := c.Lab.Run(c.Lab.ServerPod().Namespace, filepath.Join(bin, "netcheck"), args...)
 		if err := os.WriteFile(filepath.Join(dir, name+extension), []byte(out), 0o644); err != nil {

@@ -95,8 +95,7 @@ func TestTheExamplesOfTheDocumentation(t *testing.T) {
 	for fault, commands := range examples(t) {
 		t.Run(fault, func(t *testing.T) {
 			c := start(t, lab.Config{Nodes: 5}, cluster.Config{})
-			at, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", c.Lab.ServerPod().Namespace,
-				strings.TrimPrefix(c.URL(), "http://"))
+			at, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", c.Lab.ServerPod().Namespace, cluster.LoopbackAddress)
 			if err != nil {
 				t.Fatal(err)
 			}

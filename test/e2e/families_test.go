@@ -91,9 +91,8 @@ func TestAClusterWithoutIPv4IsWatchedLikeAnyOther(t *testing.T) {
 			t.Fatalf("gossip has %d members (%v), services by state are %v", n, err, services)
 		}
 	}
-	at := c.Lab.ServerPod()
-	to := net.JoinHostPort(at.Addr.String(), strconv.Itoa(lab.ServerPort))
-	endpoint, err := c.Lab.Forward(t.Context(), "[::1]:0", at.Namespace, to)
+	to := net.JoinHostPort("::1", strconv.Itoa(lab.ServerPort))
+	endpoint, err := c.Lab.Forward(t.Context(), "[::1]:0", c.Lab.ServerPod().Namespace, to)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
@@ -26,9 +25,7 @@ type person struct {
 // meet returns somebody who reaches the server of a cluster.
 func meet(t *testing.T, c *cluster.Cluster) *person {
 	t.Helper()
-	at := c.Lab.ServerPod()
-	to := fmt.Sprintf("%s:%d", at.Addr, lab.ServerPort)
-	endpoint, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", at.Namespace, to)
+	endpoint, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", c.Lab.ServerPod().Namespace, cluster.LoopbackAddress)
 	if err != nil {
 		t.Fatal(err)
 	}

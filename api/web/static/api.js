@@ -1,13 +1,25 @@
 // Requests to the server's API.
 
 const TIMEOUT = 10000;
+const STORED = 'netchecker-authorization'; // in the tab's own storage: a cookie would go to every port of the node
+
+export const hasPassword = () => STORED in sessionStorage;
+
+/** setPassword has later requests send a password, or none for ''. */
+export function setPassword(password) {
+  const bytes = new TextEncoder().encode(`netchecker:${password}`);
+  if (password) sessionStorage[STORED] = `Basic ${btoa(String.fromCharCode(...bytes))}`;
+  else sessionStorage.removeItem(STORED);
+}
 
 /** get returns the JSON of a route. Empty parameters are left out; an error's message is fit to be shown. */
 export async function get(route, parameters = {}) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== ''));
+  const headers = hasPassword() ? { Authorization: sessionStorage[STORED] } : {},
+    signal = AbortSignal.timeout(TIMEOUT);
   let response, body;
   try {
-    response = await fetch(`api/v1/${route}?${query}`, { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT) });
+    response = await fetch(`api/v1/${route}?${query}`, { cache: 'no-store', headers, signal });
     body = await response.json();
   } catch (e) {
     if (e.name === 'TimeoutError') throw new Error(`the server does not answer within ${TIMEOUT / 1000} s`);

@@ -1,5 +1,5 @@
 // How the page hears of changes: a stream of events, and by asking where no stream comes through.
-import { get } from './api.js';
+import { get, hasPassword } from './api.js';
 
 const SILENCE = 6000; // the server says something every two seconds
 const ASK = 3000;
@@ -123,7 +123,8 @@ export class Live {
     if (this.crowd.wants || !may() || !(await this.crowd.room()) || !may()) return;
     const source = new EventSource(`api/v1/events?since=${this.model.version}`);
     this.source = source;
-    source.addEventListener('change', e => this.take(JSON.parse(e.data)));
+    // A stream cannot send the password, so its findings would be brief.
+    source.addEventListener('change', e => (hasPassword() ? this.ask() : this.take(JSON.parse(e.data))));
     source.addEventListener('reload', () => this.ask());
     source.onerror = () => {
       if (source !== this.source) return;

@@ -40,6 +40,8 @@ export class Model {
   agents = { expected: 0, reporting: 0, oldest_report: null };
   paths = {};
   generated = 0;
+  /** brief is set while the server withholds what needs its password. */
+  brief = false;
   /** drawn grows with every change of nodes, rows or marks. */
   drawn = 0;
 
@@ -97,7 +99,9 @@ export class Model {
     if (message.since != null && message.since !== this.version) {
       return message.version <= this.version; // old news need nothing; else something was missed
     }
+    if (message.since != null && !!message.brief !== this.brief) return false; // the password has changed
     this.version = message.version;
+    this.brief = !!message.brief;
     this.generated = Date.parse(message.generated_at);
     Object.assign(this, {
       state: message.state,

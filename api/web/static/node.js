@@ -6,6 +6,7 @@ import { findingLinks, isAbout } from './findings.js';
 import { KINDS, STATES, byPath, clock, count, pathWords } from './format.js';
 import { pairTable } from './lists.js';
 import { isBad, markOf } from './model.js';
+import { locked } from './password.js';
 import { serviceTable } from './services.js';
 import { smokeChart, smokeLegend } from './smoke.js';
 import { tripChart, tripsNote } from './trips.js';
@@ -14,9 +15,9 @@ import { tripChart, tripsNote } from './trips.js';
 export function nodeCard(model, node, at) {
   const zone = model.nodes[model.index.get(node)]?.zone;
   return {
-    key: JSON.stringify([node, at]),
+    key: JSON.stringify([node, at, model.brief]),
     title: () => el('h2', {}, node, zone && el('small', {}, ` ${zone}`)),
-    current: async () => (at ? [] : Promise.all([get('explain', { node }), get('services', { node })])),
+    current: async () => (at ? [] : Promise.all([!model.brief && get('explain', { node }), get('services', { node })])),
     history: () =>
       Promise.all([
         get('latency/node', { node }).catch(e => ({ times: [], series: [], note: e.message })),
@@ -36,7 +37,7 @@ function draw([explanation, services], [trips, probes], fold, { node, at, model 
     note(
       at
         ? `As it was at ${clock(model.generated)}. Services and evidence are not kept in the history.`
-        : `As of ${clock(explanation.generated_at)}.`,
+        : `As of ${clock((explanation || services).generated_at)}.`,
     ),
     model.nodes[i].reason && note(model.nodes[i].reason),
     findingLinks(own),
@@ -51,6 +52,7 @@ function draw([explanation, services], [trips, probes], fold, { node, at, model 
       ),
       part('Median round trip to other nodes', trips && roundTrips(model, trips, at)),
       explanation && [differences(explanation, fold), agents(explanation)],
+      !at && model.brief && locked('The node’s settings and agents'),
     ),
     probes &&
       part('Loss and latency', probes.error ? note(`Unknown: ${probes.error}.`) : [smokeChart(probes), smokeLegend()]),

@@ -2,8 +2,9 @@
 import { agents, differences } from './agents.js';
 import { get } from './api.js';
 import { el, link, mark, nodeLink, note, part, status, table } from './dom.js';
-import { covers, evidence, findingLinks } from './findings.js';
+import { covers, evidence, findingLinks, isAbout } from './findings.js';
 import { AFFECTED_WORDS, byPath, clock, count, millis, pathWords, percent, since, words } from './format.js';
+import { locked } from './password.js';
 import { tripChart, tripsNote } from './trips.js';
 
 const PROBES = ['udp', 'mtu', 'tcp', 'icmp'];
@@ -14,15 +15,23 @@ const CHANGES = 12;
 export function pairCard(model, from, to, at) {
   const reverse = { from: to, to: from };
   return {
-    key: JSON.stringify([from, to, at]),
+    key: JSON.stringify([from, to, at, model.brief]),
     title: () => [
       el('h2', {}, nodeLink(from), ' → ', nodeLink(to)),
       from !== to && link('⇄ reverse', reverse, { class: 'reverse', 'aria-label': `Reverse: from ${to} to ${from}` }),
     ],
-    current: () => get('explain', { source: from, destination: to, at }),
+    current: () => (model.brief ? brief(model, from, to, at) : get('explain', { source: from, destination: to, at })),
     history: () => history({ source: from, destination: to }, at),
     draw: (current, past, fold) => draw(current, past, fold, { from, to, at, model }),
   };
+}
+
+/** brief returns the part of an explanation that needs no password. */
+async function brief(model, from, to, at) {
+  const ask = (source, destination) => get('matrix', { source, destination, state: 'all', at });
+  const [there, back] = await Promise.all([ask(from, to), from !== to && ask(to, from)]);
+  const findings = model.open.filter(f => covers(model, f, from, to) || isAbout(f, from) || isAbout(f, to));
+  return { brief: true, generated_at: there.generated_at, pairs: [...there.pairs, ...(back.pairs ?? [])], findings };
 }
 
 async function history(pair, at) {
@@ -57,7 +66,9 @@ function draw(current, past, fold, { from, to, at, model }) {
       'div',
       { class: 'columns' },
       back.length > 0 && opposite(back, name),
-      at ? note('Agents’ evidence is not kept in the history.') : [agents(current), differences(current, fold)],
+      at && note('Agents’ evidence is not kept in the history.'),
+      !at && !current.brief && [agents(current), differences(current, fold)],
+      current.brief && locked('The evidence and the nodes’ settings'),
       facts.length > 0 && part('Evidence of the findings', evidence(facts)),
       others.length > 0 && part('Also found, but not on these paths', findingLinks(others)),
     ),

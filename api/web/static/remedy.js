@@ -1,9 +1,11 @@
 // The steps of a finding's remedy.
 import { el } from './dom.js';
 import { nameList } from './format.js';
+import { locked } from './password.js';
 
 /** remedy folds each alternative. Findings of older releases have two texts in place of steps. */
 export function remedy(f) {
+  if (f.brief) return locked('The steps and the evidence');
   if (!f.remedy) return [instruction('To do', { text: f.remediation }), instruction('Check', { text: f.check })];
   const parts = [];
   f.remedy.forEach((s, i) => {

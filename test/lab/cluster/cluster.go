@@ -270,7 +270,7 @@ func (c *Cluster) RecreateAgent(i int, network mesh.Network) error {
 
 // Get asks the server and returns the status and the body.
 func (c *Cluster) Get(ctx context.Context, path string) (int, []byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL()+path, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, LoopbackURL+path, nil)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -35,7 +35,7 @@ func (c *Cluster) Metrics(ctx context.Context, i int, network mesh.Network) (map
 
 // ServerMetrics returns the metrics without labels of the server.
 func (c *Cluster) ServerMetrics(ctx context.Context) (map[string]float64, error) {
-	return metrics(ctx, c.http, c.URL()+"/metrics")
+	return metrics(ctx, c.http, LoopbackURL+"/metrics")
 }
 
 func metrics(ctx context.Context, from *http.Client, url string) (map[string]float64, error) {

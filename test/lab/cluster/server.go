@@ -28,7 +28,13 @@ func (c *Cluster) serverAt() lab.Endpoint {
 // Program returns the path of a program that the cluster runs.
 func (c *Cluster) Program(name string) string { return filepath.Join(c.cfg.Bin, name) }
 
-// URL is the server's base address as its own pod sees it.
+// LoopbackAddress is where a port-forward arrives in the server's namespace. Only there it needs no password.
+const LoopbackAddress = "127.0.0.1:8081"
+
+// LoopbackURL is the base URL of LoopbackAddress.
+const LoopbackURL = "http://" + LoopbackAddress
+
+// URL is the server's base address as other pods see it.
 func (c *Cluster) URL() string {
 	return "http://" + net.JoinHostPort(c.serverAt().Addr.String(), serverPort)
 }

@@ -57,7 +57,7 @@ func run(
 	}
 	defer os.RemoveAll(cfg.Logs)
 	server := l.ServerPod()
-	at, err := l.Forward(ctx, listen, server.Namespace, fmt.Sprintf("%s:%d", server.Addr, lab.ServerPort))
+	at, err := l.Forward(ctx, listen, server.Namespace, cluster.LoopbackAddress)
 	if err != nil {
 		return err
 	}
