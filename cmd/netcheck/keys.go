@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -10,9 +11,10 @@ import (
 
 // newKeys is the Job that the chart runs where it was rendered without a cluster.
 func newKeys() *cobra.Command {
-	return &cobra.Command{
+	var onlyPassword bool
+	cmd := &cobra.Command{
 		Use:    "keys",
-		Short:  "Creates the Secret " + kube.KeysSecret + " in the namespace that it runs in, unless it exists",
+		Short:  "Creates the Secrets with the keys and the password in the namespace that it runs in, unless they exist",
 		Hidden: true,
 		Args:   args(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -20,16 +22,28 @@ func newKeys() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			isNew, err := kube.EnsureKeys(cmd.Context(), cluster)
-			if err != nil {
-				return err
+			if !onlyPassword {
+				if err := ensureSecret(cmd, cluster, kube.KeysSecret, kube.EnsureKeys); err != nil {
+					return err
+				}
 			}
-			outcome := "is kept"
-			if isNew {
-				outcome = "is created"
-			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), "Secret", kube.KeysSecret, outcome)
-			return err
+			return ensureSecret(cmd, cluster, kube.PasswordSecret, kube.EnsurePassword)
 		},
 	}
+	cmd.Flags().BoolVar(&onlyPassword, "only-password", false, "create no keys")
+	return cmd
+}
+
+func ensureSecret(cmd *cobra.Command, cluster kube.Config, name string,
+	ensure func(context.Context, kube.Config) (bool, error)) error {
+	isNew, err := ensure(cmd.Context(), cluster)
+	if err != nil {
+		return err
+	}
+	outcome := "is kept"
+	if isNew {
+		outcome = "is created"
+	}
+	_, err = fmt.Fprintln(cmd.OutOrStdout(), "Secret", name, outcome)
+	return err
 }

@@ -233,8 +233,5 @@ func (s *Server) checksCoverage() *coverage.Checks {
 	}
 	c.Canary.HasAnswered = s.diagnosis.hasCanaryAnswered.Load()
 	c.Canary.HasTestedPolicy = s.diagnosis.hasTestedPolicy.Load()
-	if s.kube.cluster != nil {
-		c.UnconfirmedNodes = s.kube.cluster.UnconfirmedSandboxNodes(time.Now())
-	}
 	return c
 }

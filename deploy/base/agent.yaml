@@ -9,10 +9,10 @@ metadata:
     app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
 spec:
-  # One node after the other would take a day in a big cluster.
   updateStrategy:
     type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 10%}
+    # The pod of a dead node counts as unavailable. More than half leaves room for the others, even with two nodes.
+    rollingUpdate: {maxUnavailable: 51%}
   selector:
     matchLabels:
       app: netchecker-agent
@@ -31,7 +31,7 @@ spec:
       serviceAccountName: netchecker-agent
       # deploy.sh: ${IMAGE_PULL_SECRETS}
       automountServiceAccountToken: false
-      priorityClassName: netchecker
+      priorityClassName: netchecker-non-preempting
       nodeSelector:
         kubernetes.io/os: linux
       # Virtual nodes (Fargate, virtual-kubelet) run no DaemonSet pods. Pods that stay Pending there

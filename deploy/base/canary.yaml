@@ -14,7 +14,8 @@ metadata:
     argocd.argoproj.io/ignore-healthcheck: "true"
 spec:
   schedule: "*/5 * * * *"
-  concurrencyPolicy: Forbid
+  # A Job whose pod is on a dead node never ends, and must not hold up the next ones.
+  concurrencyPolicy: Replace
   startingDeadlineSeconds: 60
   successfulJobsHistoryLimit: 0
   failedJobsHistoryLimit: 0
@@ -39,6 +40,7 @@ spec:
           serviceAccountName: netchecker-agent
           # deploy.sh: ${IMAGE_PULL_SECRETS}
           automountServiceAccountToken: false
+          priorityClassName: netchecker-non-preempting
           enableServiceLinks: false
           restartPolicy: Never
           terminationGracePeriodSeconds: 5

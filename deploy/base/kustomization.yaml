@@ -1,4 +1,5 @@
-# kubectl apply -k deploy/base, once the Secret netchecker-keys is there: see docs/install.md.
+# kubectl apply -k deploy/base, once the namespace and the Secret netchecker-keys are there: see docs/install.md.
+# namespace.yaml is not listed, or kubectl delete -k would delete all that others keep in the namespace.
 #
 # make manifests generates most of these files from the Helm chart, and deploy.sh reads them too. It
 # replaces a line that ends in "# deploy.sh: TEXT" by TEXT, with its variables filled in. An empty
@@ -6,7 +7,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - namespace.yaml
   - crd.yaml
   - rbac.yaml
   - rbac-dns.yaml

@@ -8,3 +8,7 @@ metadata:
     # and ports, which only this level allows. All other pods here are fit for "restricted", and the
     # agents of the host network break nothing of it but that.
     pod-security.kubernetes.io/enforce: privileged
+  # Argo CD and Flux must not delete it either.
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled

@@ -2,9 +2,10 @@
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
-  name: netchecker
+  name: netchecker-non-preempting
   labels:
     app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
 value: 1000000000
-description: netchecker's server and agents.
+preemptionPolicy: Never
+description: netchecker's pods. They are scheduled first, and evict no other pod.

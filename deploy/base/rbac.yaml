@@ -38,10 +38,6 @@ rules:
   - {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [agents.network-checker.ext], verbs: [get, patch]} # deploy.sh: ${NO_REPORTS}- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [agents.network-checker.ext], verbs: [get, patch]}
   # Whose token an agent shows when it enrols.
   - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]} # deploy.sh: ${NO_TOKENS}- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
-  # What it finds, as Events of the nodes.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -130,6 +126,10 @@ rules:
     resources: [endpointslices]
     resourceNames: [kubernetes]
     verbs: [get, list, watch]
+  # What it finds, as Events of the nodes, which Kubernetes keeps in this namespace.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

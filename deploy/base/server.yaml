@@ -56,7 +56,7 @@ spec:
       serviceAccountName: netchecker-server
       # deploy.sh: ${IMAGE_PULL_SECRETS}
       automountServiceAccountToken: true
-      priorityClassName: netchecker
+      priorityClassName: netchecker-non-preempting
       nodeSelector:
         kubernetes.io/os: linux
       affinity:
@@ -94,6 +94,9 @@ spec:
             - -join=netchecker-servers:8096,netchecker-agents:8096 # deploy.sh: - -join=netchecker-servers:${GOSSIP_PORT},netchecker-agents:${GOSSIP_PORT}
             - -gossip-port=8096 # deploy.sh: - -gossip-port=${GOSSIP_PORT}
             - -gossip-key-file=/etc/netchecker/gossip/gossip-key
+            - -password-file=/etc/netchecker/password/password
+            - -accepted-findings-file=/etc/netchecker/accepted-list/accepted.yaml
+            - -accepted-findings-optional
             - -auth=kubernetes # deploy.sh: - -auth=${AUTH}
             - -secret-file=/etc/netchecker/master/master-key # deploy.sh: ${MASTER_ARGS}
             # deploy.sh: ${WEB_ARGS}
@@ -108,9 +111,6 @@ spec:
             - {name: MY_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: MY_POD_IPS, valueFrom: {fieldRef: {fieldPath: status.podIPs}}}
             - {name: MY_HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
-            # Not flags, which the image of an earlier release would reject.
-            - {name: NETCHECKER_ACCEPTED_FINDINGS_FILE, value: /etc/netchecker/accepted-list/accepted.yaml}
-            - {name: NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL, value: "true"}
           ports:
             - {name: http-metrics, containerPort: 8081, protocol: TCP} # deploy.sh: - {name: http-metrics, containerPort: ${SERVER_PORT}, protocol: TCP}
             - {name: gossip, containerPort: 8096, protocol: TCP} # deploy.sh: - {name: gossip, containerPort: ${GOSSIP_PORT}, protocol: TCP}
@@ -141,12 +141,16 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: gossip-key, mountPath: /etc/netchecker/gossip, readOnly: true}
+            - {name: reader-password, mountPath: /etc/netchecker/password, readOnly: true}
             - {name: master-key, mountPath: /etc/netchecker/master, readOnly: true}
             # deploy.sh: ${SERVER_MOUNTS}
             - {name: accepted-list, mountPath: /etc/netchecker/accepted-list, readOnly: true}
       volumes:
         - name: gossip-key
           secret: {secretName: netchecker-keys, items: [{key: gossip-key, path: gossip-key}], defaultMode: 0440}
+        # Without it, only a port-forward gets evidence.
+        - name: reader-password
+          secret: {secretName: netchecker-password, optional: true, defaultMode: 0440}
         - name: master-key
           secret: {secretName: netchecker-keys, items: [{key: master-key, path: master-key}], defaultMode: 0440}
         # deploy.sh: ${SERVER_VOLUMES}

@@ -19,8 +19,6 @@ type Checks struct {
 	// MayLackTunnel is set unless pods are known to have a tunnel.
 	MayLackTunnel bool
 	Canary        Canary
-	// UnconfirmedNodes are those on which pods get no network according to Events that tenants can write.
-	UnconfirmedNodes []string
 }
 
 // Canary is the state of the canary's rounds.
@@ -103,12 +101,6 @@ func notes(in Input) (list []Note) {
 			list = append(list, Note{string(group), watches(group) + " is not checked.",
 				fmt.Sprintf("remove %s from -disable-checks", group)})
 		}
-	}
-	if len(c.UnconfirmedNodes) > 0 {
-		list = append(list, Note{Subject: "unconfirmed_events",
-			Summary: "Events report pods without a network on " + enumerate(c.UnconfirmedNodes) +
-				". They open no finding, since tenants can write them. To read them, run: " +
-				"kubectl get events -A --field-selector reason=FailedCreatePodSandBox."})
 	}
 	return slices.Concat(list, canaryNotes(in), agentNotes(in), upstreamNotes(in), commonPortNotes(in))
 }

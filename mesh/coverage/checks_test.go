@@ -51,16 +51,6 @@ func TestNotes_SayWhatOKDoesNotCover(t *testing.T) {
 	}
 }
 
-func TestNotes_NameTheNodesOfUnconfirmedEvents(t *testing.T) {
-	agent := mesh.AgentView{}
-	agent.Network = mesh.Pod
-	checks := &Checks{HasTargets: true, UnconfirmedNodes: []string{"node2"}}
-	got := notes(Input{Agents: []mesh.AgentView{agent}, Checks: checks})
-	if len(got) != 1 || got[0].Subject != "unconfirmed_events" || !strings.Contains(got[0].Summary, " on node2. ") {
-		t.Errorf("got %+v", got)
-	}
-}
-
 func TestNotes_NameWhatIsCheckedOnlyInPart(t *testing.T) {
 	agent := mesh.AgentView{Report: mesh.Reporting,
 		Checks: []probe.Service{{Name: probe.CheckLocalPods, State: probe.OK, Reason: probe.ReasonBranchPods}}}

@@ -106,7 +106,7 @@ func (r *Recorder) Write(ctx context.Context, e Event) error {
 	if apierrors.IsAlreadyExists(err) {
 		err = nil
 	}
-	r.denied.record(coverage.Denial{Verb: "create", Resource: "events",
+	r.denied.record(coverage.Denial{Verb: "create", Resource: "events", Namespace: metav1.NamespaceDefault,
 		Effect: "findings are not written as Events"}, err)
 	switch {
 	case mayPass(err), apierrors.IsInternalError(err), apierrors.IsTimeout(err):

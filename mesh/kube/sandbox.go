@@ -30,8 +30,6 @@ const changedReason = "SandboxChanged"
 const (
 	// sandboxMemory is how long a failure counts. After 25 Events about a pod, the kubelet writes one in five minutes.
 	sandboxMemory = 10 * time.Minute
-	// unconfirmedFor is how long Events in other namespaces must go on to count. The CNI of a new node takes a while.
-	unconfirmedFor = 2 * time.Minute
 	// maxFailingPods bounds the pods that are remembered for each node.
 	maxFailingPods = 8
 	// maxReason bounds what is quoted of an Event, and maxMessage what is read of it.
@@ -56,18 +54,11 @@ type sandboxes struct {
 
 	mu       sync.Mutex
 	failures map[string]map[string]mesh.SandboxFailure
-	// unconfirmed has, by node, when Events arrived that a tenant may have written. None of their text is kept.
-	unconfirmed map[string]period
 }
 
-type period struct {
-	first, last time.Time
-}
-
-// FollowSandboxes makes Run watch the Events about sandboxes in all namespaces. It must be called before Run.
+// FollowSandboxes makes Run watch the Events about sandboxes in trusted namespaces. It must be called before Run.
 func (c *Cluster) FollowSandboxes(log *slog.Logger) {
-	c.sandboxes = &sandboxes{log: log, failures: map[string]map[string]mesh.SandboxFailure{},
-		unconfirmed: map[string]period{}}
+	c.sandboxes = &sandboxes{log: log, failures: map[string]map[string]mesh.SandboxFailure{}}
 }
 
 // trustedNamespaces are those in which tenants can create neither Events nor pods. Nothing else tells a kubelet's Event
@@ -76,25 +67,22 @@ func (c *Cluster) trustedNamespaces() []string {
 	return slices.Compact([]string{c.namespace, metav1.NamespaceSystem})
 }
 
-// watchSandboxes returns when ctx has ended. Each trusted namespace has watches of its own, which a flood of Events
-// elsewhere cannot delay or break.
+// watchSandboxes returns when ctx has ended.
 func (c *Cluster) watchSandboxes(ctx context.Context) {
 	var watches sync.WaitGroup
 	for _, namespace := range c.trustedNamespaces() {
 		watches.Go(func() { c.watchEvents(ctx, namespace, SandboxReason, c.noteSandbox) })
 		watches.Go(func() { c.watchEvents(ctx, namespace, changedReason, c.noteRetry) })
 	}
-	c.watchEvents(ctx, metav1.NamespaceAll, SandboxReason, c.noteUnconfirmed)
 	watches.Wait()
 }
 
 func (c *Cluster) watchEvents(ctx context.Context, namespace, reason string, note func(*corev1.Event, time.Time)) {
-	request := coverage.Denial{Verb: "watch", Resource: "events", Effect: "pods that get no network go unnoticed"}
+	request := coverage.Denial{Verb: "watch", Resource: "events", Namespace: namespace,
+		Effect: "pods that get no network there go unnoticed"}
 	for {
 		w, err := c.openEvents(ctx, namespace, reason)
-		if namespace == metav1.NamespaceAll { // that right includes the others
-			c.denied.record(request, err)
-		}
+		c.denied.record(request, err)
 		if err == nil {
 			readEvents(ctx, w, note)
 		} else {
@@ -157,21 +145,6 @@ func (c *Cluster) kubeletOf(e *corev1.Event) (node string, ok bool) {
 // isTrusted goes by the Event's own namespace: one with an eventTime may name a pod of any other.
 func (c *Cluster) isTrusted(e *corev1.Event) bool {
 	return slices.Contains(c.trustedNamespaces(), e.Namespace) && e.InvolvedObject.Namespace == e.Namespace
-}
-
-func (c *Cluster) noteUnconfirmed(e *corev1.Event, now time.Time) {
-	node, ok := c.failingNode(e)
-	if !ok || c.isTrusted(e) {
-		return
-	}
-	s := c.sandboxes
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p := s.unconfirmed[node]
-	if now.Sub(p.last) >= sandboxMemory {
-		p.first = now
-	}
-	s.unconfirmed[node] = period{p.first, now}
 }
 
 func (c *Cluster) noteSandbox(e *corev1.Event, now time.Time) {
@@ -258,24 +231,4 @@ func (c *Cluster) SandboxFailures(now time.Time) (list []mesh.SandboxFailure) {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Pod, b.Pod))
 	})
 	return list
-}
-
-// UnconfirmedSandboxNodes returns, sorted, the nodes on which pods keep getting no network according to Events that
-// tenants can write.
-func (c *Cluster) UnconfirmedSandboxNodes(now time.Time) (nodes []string) {
-	s := c.sandboxes
-	if s == nil {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for node, p := range s.unconfirmed {
-		if now.Sub(p.last) >= sandboxMemory {
-			delete(s.unconfirmed, node)
-		} else if p.last.Sub(p.first) >= unconfirmedFor {
-			nodes = append(nodes, node)
-		}
-	}
-	slices.Sort(nodes)
-	return nodes
 }

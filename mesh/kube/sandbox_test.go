@@ -2,6 +2,8 @@ package kube
 
 import (
 	"fmt"
+	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -9,8 +11,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/fake"
+	clienttesting "k8s.io/client-go/testing"
 
 	"netchecker/mesh"
 )
@@ -92,9 +97,6 @@ func TestSandboxes_ATenantNeitherForgesNorDisplacesAFailure(t *testing.T) {
 		}
 		const canary, genuine = CanaryService + "-1", "failed to setup network: the plugin is missing"
 		for range 3 {
-			if got := c.UnconfirmedSandboxNodes(time.Now()); len(got) > 0 {
-				t.Errorf("unconfirmed within two minutes: %v", got)
-			}
 			for i := range 2 * maxFailingPods {
 				write("shop", "shop", sandboxEvent("node1", fmt.Sprint("pod-", i), noAddressMessage))
 			}
@@ -107,11 +109,22 @@ func TestSandboxes_ATenantNeitherForgesNorDisplacesAFailure(t *testing.T) {
 		if len(got) != 1 || !got[0].IsCanary || got[0].Count != 3 || got[0].Reason != genuine {
 			t.Errorf("got %+v, want only the kubelet's three Events about the canary", got)
 		}
-		if got := c.UnconfirmedSandboxNodes(time.Now()); !slices.Equal(got, []string{"node1", "node2"}) {
-			t.Errorf("unconfirmed: %v, want both nodes", got)
-		}
-		if got := c.UnconfirmedSandboxNodes(time.Now().Add(sandboxMemory)); len(got) > 0 {
-			t.Errorf("unconfirmed after ten minutes: %v", got)
+	})
+}
+
+func TestSandboxes_AskOnlyForTrustedNamespacesAndNameTheOneThatIsForbidden(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, client := clusterWithSandboxes(), fake.NewClientset()
+		client.PrependReactor("list", "events", func(a clienttesting.Action) (bool, runtime.Object, error) {
+			forbidden := apierrors.NewForbidden(corev1.Resource("events"), "", nil)
+			return a.GetNamespace() != "netchecker", nil, forbidden
+		})
+		c.client, c.denied, c.sandboxes.log = client, &denials{}, slog.New(slog.DiscardHandler)
+		go c.watchSandboxes(t.Context())
+		synctest.Wait()
+		denied := slices.Collect(maps.Keys(c.denied.set))
+		if len(denied) != 1 || denied[0].Namespace != "kube-system" {
+			t.Errorf("denied: %+v, want only kube-system", denied)
 		}
 	})
 }

@@ -48,16 +48,15 @@ func TestKustomize_ListChangesOnlyItsConfigMap(t *testing.T) {
 	changesOnlyTheList(t, kustomized(t, root+"/base"), with, acceptedList)
 }
 
-func TestKustomize_TakesTheReleasedPatchForAcceptedFindings(t *testing.T) {
-	patched := kustomized(t, overlayWith(t, `patches:
-  - target: {kind: Deployment, name: netchecker-server}
-    patch: |
-      - op: add
-        path: /spec/template/spec/containers/0/env/-
-        value: {name: NETCHECKER_ACCEPTED_FINDINGS, value: the list}`))
-	env := workloads(t, patched)["netchecker-server"].Spec.Containers[0].Env
-	if last := env[len(env)-1]; last.Name != "NETCHECKER_ACCEPTED_FINDINGS" || last.Value != "the list" {
-		t.Errorf("the server has no list: %v", env)
+func TestHelm_LeavesTheListToAFileOfTheUser(t *testing.T) {
+	for _, given := range []string{
+		"server: {args: [-accepted-findings-file=/mine]}",
+		"server: {extraEnv: [{name: NETCHECKER_ACCEPTED_FINDINGS_FILE, value: /mine}]}",
+	} {
+		args := strings.Join(argsOf(t, installed(t, valuesOf(t, given)), "netchecker-server"), " ")
+		if strings.Contains(args, "accepted.yaml") {
+			t.Errorf("%s: the chart's file is used: %s", given, args)
+		}
 	}
 }
 
@@ -77,7 +76,7 @@ func helmedWithList(t *testing.T, list string) (objects, error) {
 	if err := yaml.Unmarshal([]byte(text), &given); err != nil {
 		t.Fatal(err)
 	}
-	return helmed(t, "netchecker", given)
+	return rendering{dir: "templates", namespace: "netchecker", values: given, secrets: []string{passwordSecret}}.run(t)
 }
 
 func TestHelm_ListChangesOnlyItsConfigMap(t *testing.T) {

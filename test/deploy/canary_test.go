@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 )
 
 const canaryKey = "CronJob netchecker/netchecker-canary"
@@ -32,6 +33,33 @@ func TestCanary_StaysBesideAnAgentWhereverItIsPlaced(t *testing.T) {
 	if !maps.Equal(pod.NodeSelector, want) || pod.Affinity.PodAffinity == nil ||
 		len(pod.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution) > 0 {
 		t.Errorf("selector %v, affinity %v", pod.NodeSelector, pod.Affinity)
+	}
+}
+
+func TestCanary_PrefersTheServersNodeOnlyWithKarpenter(t *testing.T) {
+	preferred := func(all objects) []corev1.WeightedPodAffinityTerm {
+		pod := all[canaryKey].(*batchv1.CronJob).Spec.JobTemplate.Spec.Template.Spec
+		return pod.Affinity.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	}
+	for _, all := range []objects{
+		rendering{apis: []string{"karpenter.sh/v1"}}.must(t),
+		overlaid(t, "resources: [deploy/base]\ncomponents: [deploy/kustomize/karpenter]\n"),
+	} {
+		wantYAML(t, preferred(all), `
+- weight: 100
+  podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: netchecker-server}}}`)
+	}
+	if got := preferred(rendering{}.must(t)); len(got) > 0 {
+		t.Errorf("without Karpenter, it prefers %v", got)
+	}
+}
+
+// From Kubernetes 1.31, a Job stays active until its pods have ended, which those of a dead node never do.
+func TestCanary_WaitsForNoPodOfADeadNode(t *testing.T) {
+	for name, all := range defaults(t) {
+		if policy := all[canaryKey].(*batchv1.CronJob).Spec.ConcurrencyPolicy; policy != batchv1.ReplaceConcurrent {
+			t.Errorf("%s: concurrencyPolicy is %s", name, policy)
+		}
 	}
 }
 

@@ -33,13 +33,16 @@ func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, key := embedded(t, in, apis), "Secret "+in.namespace+"/netchecker-keys"
-				wantKeys, gotKeys := want[key].(*corev1.Secret).Data, got[key].(*corev1.Secret).Data
-				for name, random := range wantKeys {
-					if len(gotKeys[name]) != len(random) || slices.Equal(gotKeys[name], random) {
-						t.Errorf("%s: want %d random bytes, got %q", name, len(random), gotKeys[name])
+				got := embedded(t, in, apis)
+				for _, secret := range []string{"netchecker-keys", passwordSecret} {
+					key := "Secret " + in.namespace + "/" + secret
+					wantData, gotData := want[key].(*corev1.Secret).Data, got[key].(*corev1.Secret).Data
+					for name, random := range wantData {
+						if len(gotData[name]) != len(random) || slices.Equal(gotData[name], random) {
+							t.Errorf("%s: want %d random bytes, got %q", name, len(random), gotData[name])
+						}
+						gotData[name] = random
 					}
-					gotKeys[name] = random
 				}
 				same(t, want, got)
 			})

@@ -185,6 +185,7 @@ func TestScriptAndHelmMakeTheSame(t *testing.T) {
 				t.Error("the chart makes no Secret")
 			}
 			delete(charted, "Secret "+in.namespace+"/netchecker-keys")
+			delete(charted, "Secret "+in.namespace+"/"+passwordSecret)
 			same(t, scripted, charted)
 		})
 	}
@@ -193,7 +194,9 @@ func TestScriptAndHelmMakeTheSame(t *testing.T) {
 func TestScriptAndKustomizeMakeTheSame(t *testing.T) {
 	based := kustomized(t, root+"/base")
 	maps.Copy(based, kustomized(t, root+"/monitoring"))
-	same(t, script(t, nil, nil).written(t), based)
+	scripted := script(t, nil, nil).written(t)
+	delete(scripted, "Namespace /netchecker")
+	same(t, scripted, based)
 }
 
 func same(t *testing.T, a, b objects) {

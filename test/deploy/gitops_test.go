@@ -30,10 +30,6 @@ func TestHelmTemplate_GivesTheSameTwice(t *testing.T) {
 	if got := job.Spec.Template.Spec.Containers[0].Command; !slices.Equal(got, []string{"/netcheck", "keys"}) {
 		t.Errorf("the Job runs %q", got)
 	}
-	own := rendering{isOffline: true, values: values{"keys": values{"existingSecret": "mine"}}}.must(t)
-	if own["Job netchecker/netchecker-keys"] != nil {
-		t.Error("a Job creates keys beside keys.existingSecret")
-	}
 }
 
 func TestLabels_AreValidWithTheVersionThatFluxMakes(t *testing.T) {

@@ -71,6 +71,9 @@ func TestHelmRefusesBadValues(t *testing.T) {
 		{[]string{"/monitoring/detail", "pairs"}, valuesOf(t, "monitoring: {detail: pair}")},
 		{[]string{"monitoring.interval", "at most 1m"}, valuesOf(t, "monitoring: {interval: 2m}")},
 		{[]string{"monitoring.scrapeTimeout"}, valuesOf(t, "monitoring: {scrapeTimeout: 16s}")},
+		{[]string{"/agent/updateStrategy/rollingUpdate/maxUnavailable"},
+			valuesOf(t, "agent: {updateStrategy: {rollingUpdate: {maxUnavailable: 0}}}")},
+		{[]string{"maxSurge"}, valuesOf(t, "agent: {updateStrategy: {rollingUpdate: {maxSurge: 1}}}")},
 		{[]string{"/logFormat", "json"}, valuesOf(t, "logFormat: xml")},
 		{[]string{"/server/extraEnv"}, valuesOf(t, "server: {extraEnv: {A: b}}")},
 		{[]string{"route.main.parentRefs"}, valuesOf(t, "route: {main: {enabled: true}}")},
@@ -116,7 +119,7 @@ func TestHelmParts(t *testing.T) {
 	}
 	for key := range o {
 		if slices.Contains([]string{"CustomResourceDefinition", "NetworkPolicy", "Secret", "PriorityClass"},
-			strings.Fields(key)[0]) {
+			strings.Fields(key)[0]) && key != "Secret netchecker/"+passwordSecret {
 			t.Errorf("%s is made", key)
 		}
 	}
@@ -128,7 +131,7 @@ func TestHelmParts(t *testing.T) {
 				name, spec.PriorityClassName, spec.ImagePullSecrets, spec.Containers[0].ImagePullPolicy)
 		}
 		for _, volume := range spec.Volumes {
-			if volume.Secret != nil && volume.Secret.SecretName != "mine" {
+			if volume.Secret != nil && volume.Secret.SecretName != "mine" && volume.Secret.SecretName != passwordSecret {
 				t.Errorf("%s: Secret %s", name, volume.Secret.SecretName)
 			}
 		}

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,12 +11,15 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// withoutMonitoring drops what the script writes for the Prometheus operator.
+// withoutMonitoring drops what the script writes for the Prometheus operator, and the namespace, which Kustomize leaves
+// to the user.
 func withoutMonitoring(t *testing.T, r run) objects {
 	t.Helper()
 	all := r.written(t)
+	maps.DeleteFunc(all, func(key string, _ runtime.Object) bool { return strings.HasPrefix(key, "Namespace ") })
 	for key := range parse(t, "mon.yml", []byte(read(filepath.Join(r.folder, "mon.yml")))) {
 		delete(all, key)
 	}

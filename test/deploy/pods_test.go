@@ -140,10 +140,6 @@ func TestPods(t *testing.T) {
 				"MY_NODE_NAME": "spec.nodeName", "MY_POD_NAME": "metadata.name", "MY_POD_IP": "status.podIP",
 				"MY_POD_IPS": "status.podIPs", "MY_HOST_IP": "status.hostIP",
 			}
-			if !agent {
-				want["NETCHECKER_ACCEPTED_FINDINGS_FILE"] = "/etc/netchecker/accepted-list/accepted.yaml"
-				want["NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL"] = "true"
-			}
 			if !maps.Equal(env, want) {
 				t.Errorf("environment %v", env)
 			}
@@ -236,18 +232,20 @@ func matchesLabels(selector, labels map[string]string) bool {
 // base is what netchecker may do as it comes.
 var base = []string{
 	"ClusterRole netchecker-server to ServiceAccount netchecker/netchecker-server",
-	"ClusterRole netchecker-server-events to ServiceAccount netchecker/netchecker-server",
-	"cluster: create /events",
-	"cluster: list watch /events",
 	"cluster: create authentication.k8s.io/tokenreviews",
 	"cluster: get list watch /nodes",
 	"cluster: get patch apiextensions.k8s.io/customresourcedefinitions agents.network-checker.ext",
 	"default: Role netchecker-server-api to ServiceAccount netchecker/netchecker-server",
+	"default: create /events",
 	"default: get list watch /services kubernetes",
 	"default: get list watch discovery.k8s.io/endpointslices kubernetes",
 	"kube-system: Role netchecker-server-dns to ServiceAccount netchecker/netchecker-server",
 	"kube-system: get list watch /services",
 	"kube-system: get list watch discovery.k8s.io/endpointslices",
+	"kube-system: Role netchecker-server-system-events to ServiceAccount netchecker/netchecker-server",
+	"kube-system: list watch /events",
+	"netchecker: Role netchecker-server-events to ServiceAccount netchecker/netchecker-server",
+	"netchecker: list watch /events",
 	"netchecker: Role netchecker-server to ServiceAccount netchecker/netchecker-server",
 	"netchecker: create coordination.k8s.io/leases",
 	"netchecker: get /namespaces",
@@ -264,6 +262,7 @@ var base = []string{
 // TestRights lists all that netchecker may do. A right more is a decision, and changes this test.
 func TestRights(t *testing.T) {
 	wantRights(t, kustomized(t, root+"/base"), base)
+	wantRights(t, installed(t, nil), base)
 	more := script(t, nil, []string{"READ_PODS_IN=kube-system,calico-system", "NODE_CONDITIONS=true"}).written(t)
 	for key := range more {
 		if strings.Contains(key, "prometheus") { // what Prometheus may do

@@ -129,18 +129,21 @@ type rendering struct {
 	// isOffline renders as helm template does, and version replaces that of the chart.
 	isOffline bool
 	version   string
+	// secrets are the names of those that the cluster has.
+	secrets []string
 }
 
-func (r rendering) lookup(_, kind, _, _ string) values {
-	if kind == "Service" && !r.isOffline {
+func (r rendering) lookup(_, kind, _, name string) values {
+	if !r.isOffline && (kind == "Service" || kind == "Secret" && slices.Contains(r.secrets, name)) {
 		return values{"kind": kind}
 	}
 	return nil
 }
 
-func (r rendering) run(t *testing.T) (objects, error) {
+// files returns the text of each template.
+func (r rendering) files(t *testing.T) (map[string]string, error) {
 	t.Helper()
-	dir, namespace, values, apis := r.dir, r.namespace, r.values, r.apis
+	namespace, values, apis := r.namespace, r.values, r.apis
 	capabilities := common.DefaultCapabilities.Copy()
 	capabilities.APIVersions = slices.Concat(capabilities.APIVersions, apis)
 	c, err := loader.Load(chart)
@@ -156,14 +159,19 @@ func (r rendering) run(t *testing.T) (objects, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := engine.Engine{Strict: true, CustomTemplateFuncs: template.FuncMap{"lookup": r.lookup}}.
+	return engine.Engine{Strict: true, CustomTemplateFuncs: template.FuncMap{"lookup": r.lookup}}.
 		RenderWithContext(t.Context(), c, rendered)
+}
+
+func (r rendering) run(t *testing.T) (objects, error) {
+	t.Helper()
+	files, err := r.files(t)
 	if err != nil {
 		return nil, err
 	}
 	out := objects{}
 	for name, text := range files {
-		if strings.HasSuffix(name, ".yaml") && filepath.Dir(name) == "netchecker/"+dir {
+		if strings.HasSuffix(name, ".yaml") && filepath.Dir(name) == "netchecker/"+r.dir {
 			maps.Copy(out, parse(t, name, []byte(text)))
 		}
 	}

@@ -19,9 +19,8 @@ func (m *manifests) inlineAccepted() {
 	c := &pod.Containers[0]
 	pod.Volumes = slices.DeleteFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == volume })
 	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(v corev1.VolumeMount) bool { return v.Name == volume })
-	c.Env = slices.DeleteFunc(c.Env, func(v corev1.EnvVar) bool {
-		return strings.HasPrefix(v.Name, "NETCHECKER_ACCEPTED_FINDINGS_")
-	})
+	takeFlag(c, "-accepted-findings-file")
+	takeFlag(c, "-accepted-findings-optional")
 	if list != "[]" {
 		// Kubernetes would expand $(NAME) in a reason.
 		c.Args = slices.Insert(c.Args, 0, "-accepted-findings="+strings.ReplaceAll(list, "$", "$$"))

@@ -199,12 +199,7 @@ func (s *settings) adaptServer(pod *corev1.PodSpec) {
 	c := &pod.Containers[0]
 	c.LivenessProbe = nil // a restart would lose the findings
 	takeFlag(c, "-kubeproxyinit")
-	// Not a flag, which the image of an earlier release would reject.
-	c.Env = append(c.Env, corev1.EnvVar{Name: "NETCHECKER_CHECKPOINT", Value: "false"})
-	if s.apiAddress != "" && !s.isSecondNetwork() { // a server that cannot reach the API server would not discover it
-		services := strings.TrimSuffix("apiserver-vip=tcp://"+s.apiAddress+","+takeFlag(c, "-services"), ",")
-		c.Args = append(c.Args, "-services="+services)
-	}
+	c.Args = append(c.Args, "-checkpoint=false")
 	if !s.expireAt.IsZero() {
 		pod.Containers = append(pod.Containers, expiryContainer(c, s.expireAt))
 	}

@@ -114,6 +114,21 @@ func TestRender_TakesOnlyTheValuesThatFitATest(t *testing.T) {
 	}
 }
 
+func TestRender_KeepsAllServicesIfOneHasAToken(t *testing.T) {
+	const shop = "shop=https://shop.example.org/?token=T"
+	given := chart.Values{"server": chart.Values{"args": []any{"-services=" + shop}}}
+	m := rendered(t, settings{given: given, apiAddress: "10.96.0.1:443"})
+	server := &m.server.Spec.Template.Spec.Containers[0]
+	if flag := takeFlag(server, "-services"); flag != "" {
+		t.Errorf("-services=%s would override the Secret", flag)
+	}
+	at := slices.IndexFunc(m.others, func(o object) bool { return o.GetName() == server.EnvFrom[0].SecretRef.Name })
+	got := string(m.others[at].(*corev1.Secret).Data["NETCHECKER_SERVICES"])
+	if want := "apiserver-vip=tcp://10.96.0.1:443," + shop; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestRender_ExpiryContainer(t *testing.T) {
 	m := rendered(t, settings{expireAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)})
 	got := m.server.Spec.Template.Spec.Containers[1].Command

@@ -3,6 +3,7 @@ package oneshot
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -105,6 +106,9 @@ func (s *settings) values() chart.Values {
 	chart.Set(values, "canary.enabled", false)
 	chart.Set(values, "server.watchPodEvents", false)
 	chart.Set(values, "images.pullSecrets", s.pullSecrets)
+	if s.apiAddress != "" && !s.isSecondNetwork() { // a server that cannot reach the API server would not discover it
+		chart.Set(values, "server.args", withService(s.givenList("server.args"), "apiserver-vip=tcp://"+s.apiAddress))
+	}
 	if s.hasStandby {
 		chart.Set(values, "server.replicas", 2)
 	}
@@ -115,6 +119,20 @@ func (s *settings) values() chart.Values {
 		chart.Set(values, "service.type", "ClusterIP")
 	}
 	return values
+}
+
+// withService adds a service to the flag -services of some arguments. The chart may move that flag into a Secret, so
+// this must precede the rendering.
+func withService(args []string, service string) (changed []string) {
+	services := service
+	for _, arg := range args {
+		if given, isServices := strings.CutPrefix(strings.TrimLeft(arg, "-"), "services="); isServices {
+			services = strings.TrimSuffix(service+","+given, ",")
+		} else {
+			changed = append(changed, arg)
+		}
+	}
+	return append(changed, "-services="+services)
 }
 
 func (s *settings) givenList(path string) (list []string) {

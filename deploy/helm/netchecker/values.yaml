@@ -83,7 +83,8 @@ server:
   # Checks that do not run: canary, pod-events, local-pods, proxy-health, held-connections, lookups,
   # upstream-dns or common-port. [DISABLE_CHECKS]
   disableChecks: []
-  # Report pods that get no network. The server may then list and watch Events in all namespaces. [DISABLE_CHECKS=pod-events]
+  # Report pods that get no network. The server may then read the Events of its namespace and of kube-system.
+  # It is always off on GKE Autopilot. [DISABLE_CHECKS=pod-events]
   watchPodEvents: true
   # Namespace of the DNS Service; empty for kube-system, or openshift-dns on OpenShift. [DNS_NAMESPACE]
   dnsNamespace: ""
@@ -104,6 +105,8 @@ server:
 service:
   # Type of netchecker-service: NodePort, ClusterIP or LoadBalancer. With ClusterIP, NodePorts are not checked.
   type: NodePort
+  # The appProtocol of its port, from which some load balancers learn that the server speaks TLS, such as HTTPS on GKE.
+  appProtocol: ""
   # Annotations of netchecker-service.
   annotations: {}
 
@@ -193,6 +196,12 @@ agent:
   tolerations: [{operator: Exists}]
   # Affinity of the agents' pods; empty for all nodes but Fargate and virtual-kubelet nodes.
   affinity: {}
+  updateStrategy:
+    # How the agents are updated: RollingUpdate or OnDelete.
+    type: RollingUpdate
+    rollingUpdate:
+      # The number or percentage of nodes that may be without an agent during an update. Dead nodes count too.
+      maxUnavailable: 51%
   # Run agents in the host network too. They need the PodSecurity level privileged. [HOST_AGENTS]
   hostAgents: true
   # Requests and limits. With a CPU limit, an agent would mistake its own delay for the network's.
@@ -214,7 +223,7 @@ canary:
   # Labels that the canary's node must have, beside those of agent.nodeSelector.
   nodeSelector: {}
   # The canary's affinity. Its nodeAffinity replaces the preference for nodes that Karpenter does not manage, and its
-  # podAffinity the need for an agent on the node.
+  # podAffinity the need for an agent on the node and, with Karpenter, the preference for the server's node.
   affinity: {}
   # The canary's requests and limits.
   resources:
@@ -250,7 +259,7 @@ notifications:
     # credentials and TLS for the Alertmanagers. [ALERTMANAGER_SECRET]
     secretName: ""
   webhook:
-    # Where the server posts an event when a finding opens, changes or closes. [WEBHOOK_URL]
+    # Where the server posts an event when a finding opens, changes or closes. The chart keeps it in a Secret. [WEBHOOK_URL]
     url: ""
     # A Secret whose entry "secret" signs the webhook's events. [WEBHOOK_SECRET]
     secretName: ""
@@ -267,9 +276,9 @@ crd:
   create: true
 
 priorityClass:
-  # Create the priority class; false to use an existing one.
+  # Create a priority class that preempts no pod; false to use an existing one.
   create: true
-  # The name of the priority class.
+  # The name of the existing class. A class that the chart creates is named NAME-non-preempting.
   name: netchecker
 
 networkPolicy:

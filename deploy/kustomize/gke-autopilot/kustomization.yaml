@@ -20,6 +20,12 @@ patches:
       apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata: {name: netchecker-server-dns, namespace: kube-system}
+  - target: {name: "netchecker-server-(system-)?events"}
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: {name: netchecker-server-events}
   # Autopilot would bill each canary as a pod of its minimum size.
   - target: {name: netchecker-canary}
     patch: |
@@ -33,4 +39,4 @@ patches:
   - target: {kind: Deployment}
     patch: |
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: "-ignore-gaps=network:host,dns_service"}
-      - {op: add, path: /spec/template/spec/containers/0/args/-, value: -disable-checks=canary}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "-disable-checks=canary,pod-events"}

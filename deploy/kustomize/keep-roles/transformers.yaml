@@ -1,8 +1,8 @@
 apiVersion: builtin
 kind: PatchTransformer
 metadata:
-  name: keep-dns-role
-target: {group: rbac.authorization.k8s.io, name: netchecker-server-dns}
+  name: keep-system-roles
+target: {group: rbac.authorization.k8s.io, name: "netchecker-server-(dns|system-events)"}
 patch: |
   - {op: replace, path: /metadata/namespace, value: kube-system}
 ---
@@ -25,4 +25,6 @@ replacements:
       - select: {kind: RoleBinding, name: netchecker-server-dns}
         fieldPaths: [subjects.0.namespace]
       - select: {kind: RoleBinding, name: netchecker-server-api}
+        fieldPaths: [subjects.0.namespace]
+      - select: {kind: RoleBinding, name: netchecker-server-system-events}
         fieldPaths: [subjects.0.namespace]

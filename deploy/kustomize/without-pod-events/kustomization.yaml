@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - target: {name: netchecker-server-events}
+  - target: {name: "netchecker-server-(system-)?events"}
     patch: |
       $patch: delete
       apiVersion: v1

@@ -120,8 +120,14 @@ livenessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 86400}
 {{- with include "netchecker.network" . }}-{{ . }}{{ end }}
 {{- end }}
 
+{{- /* A class's preemptionPolicy cannot be changed, so the name of a class that the chart creates includes it. */}}
 {{- define "netchecker.priorityClass" -}}
-{{ .Values.priorityClass.name }}{{ if .Values.priorityClass.create }}{{ include "netchecker.suffix" . }}{{ end }}
+{{ .Values.priorityClass.name }}{{ if .Values.priorityClass.create }}-non-preempting{{ include "netchecker.suffix" . }}{{ end }}
+{{- end }}
+
+{{- /* The class of a short-lived pod. Without one, it would preempt pods of a negative priority. */}}
+{{- define "netchecker.taskPriority" -}}
+{{- if .Values.priorityClass.create }}priorityClassName: {{ include "netchecker.priorityClass" . }}{{ end }}
 {{- end }}
 
 {{- define "netchecker.dnsNamespace" -}}
@@ -139,10 +145,14 @@ livenessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 86400}
 {{- /* The checks that do not run, including those that other values turn off, separated by commas. */}}
 {{- define "netchecker.disabledChecks" -}}
 {{- $off := .Values.server.disableChecks | default list }}
-{{- if or (eq (toString (.Values.canary).enabled) "false") (eq (include "netchecker.platform" .) "gke-autopilot") }}
+{{- $isAutopilot := eq (include "netchecker.platform" .) "gke-autopilot" }}
+{{- if or (eq (toString (.Values.canary).enabled) "false") $isAutopilot }}
 {{- if not (has "canary" $off) }}{{ $off = append $off "canary" }}{{ end }}
 {{- end }}
-{{- if and (eq (toString .Values.server.watchPodEvents) "false") (not (has "pod-events" $off)) }}{{ $off = append $off "pod-events" }}{{ end }}
+{{- /* Autopilot rejects the Role in kube-system. */}}
+{{- if or (eq (toString .Values.server.watchPodEvents) "false") $isAutopilot }}
+{{- if not (has "pod-events" $off) }}{{ $off = append $off "pod-events" }}{{ end }}
+{{- end }}
 {{- if include "netchecker.network" . }}{{ $off = list "canary" "pod-events" }}{{ end }}
 {{- join "," $off }}
 {{- end }}
@@ -175,12 +185,15 @@ livenessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 86400}
 - {name: MY_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
 - {name: MY_POD_IPS, valueFrom: {fieldRef: {fieldPath: status.podIPs}}}
 - {name: MY_HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
-{{- with include "netchecker.logEnv" . }}{{ nindent 0 . }}{{ end }}
 {{- end }}
 
-{{- /* Not a flag, which the image of an earlier release would reject. */}}
-{{- define "netchecker.logEnv" -}}
-{{- if eq (get .Values "logFormat") "json" }}- {name: NETCHECKER_LOG_FORMAT, value: json}{{ end }}
+{{- define "netchecker.logFlag" -}}
+{{- if eq (get .Values "logFormat") "json" }}- -log-format=json{{ end }}
+{{- end }}
+
+{{- /* server.args and server.extraEnv as one text, in which a flag has the same name in both. */}}
+{{- define "netchecker.givenFlags" -}}
+{{ list .Values.server.args (get .Values.server "extraEnv") | toJson | lower | replace "_" "-" }}
 {{- end }}
 
 {{- /*

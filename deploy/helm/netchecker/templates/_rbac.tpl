@@ -20,7 +20,7 @@ The optional rights that the server uses, separated by spaces. server.args and s
 too. rbac_values in deploy.sh does the same.
 */}}
 {{- define "netchecker.rights" -}}
-{{- $flags := list .Values.server.args (get .Values.server "extraEnv") | toJson | lower | replace "_" "-" }}
+{{- $flags := include "netchecker.givenFlags" . }}
 {{- $hasVolume := or .Values.store.data.existingClaim .Values.store.data.hostPath }}
 {{- $hasEtcd := .Values.store.etcd.endpoints }}
 {{- $hasObjects := or (include "netchecker.reportObjects" .) (contains "kubeproxyinit" $flags) }}

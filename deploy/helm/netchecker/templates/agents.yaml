@@ -4,6 +4,7 @@
 {{- $name := $isHost | ternary "netchecker-agent-hostnet" "netchecker-agent" }}
 {{- $isPrivileged := and $isHost (eq $.Values.agent.evidence "privileged") }}
 {{- $platform := include "netchecker.platform" $ }}
+{{- $urlsChecksum := include "netchecker.urlsChecksum" (list $ "agent") }}
 {{- with $ }}
 ---
 apiVersion: apps/v1
@@ -14,16 +15,23 @@ metadata:
   labels:
     {{- include "netchecker.objectLabels" (list . (dict "app" $name)) | nindent 4 }}
 spec:
-  # One node after the other would take a day in a big cluster.
+  {{- $strategy := get .Values.agent "updateStrategy" | default dict }}
   updateStrategy:
+    {{- if eq (get $strategy "type") "OnDelete" }}
+    type: OnDelete
+    {{- else }}
     type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 10%}
+    # The pod of a dead node counts as unavailable. More than half leaves room for the others, even with two nodes.
+    rollingUpdate: {maxUnavailable: {{ dig "rollingUpdate" "maxUnavailable" "51%" $strategy }}}
+    {{- end }}
   selector:
     matchLabels:
       app: {{ $name }}
   template:
     metadata:
-      {{- include "netchecker.podMetadata" (list . $name "agent" dict) | nindent 6 }}
+      {{- $annotations := dict }}
+      {{- with $urlsChecksum }}{{ $_ := set $annotations "checksum/urls" . }}{{ end }}
+      {{- include "netchecker.podMetadata" (list . $name "agent" $annotations) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
       {{- if $isHost }}
@@ -114,9 +122,11 @@ spec:
             {{- if or $targets (eq (toString $targets) "0") }}
             - -path-metrics-targets={{ int64 $targets }}
             {{- end }}
-            {{- range .Values.agent.args }}
-            - {{ . | quote }}
-            {{- end }}
+            {{- with include "netchecker.logFlag" . }}{{ nindent 12 . }}{{ end }}
+            {{- with include "netchecker.plainArgs" (list . "agent") }}{{ trim . | nindent 12 }}{{ end }}
+          {{- if $urlsChecksum }}
+          envFrom: [{secretRef: {name: netchecker-agent-urls}}]
+          {{- end }}
           env:
             {{- include "netchecker.env" . | nindent 12 }}
             {{- with get .Values.agent "extraEnv" }}

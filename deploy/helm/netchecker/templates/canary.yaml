@@ -12,7 +12,8 @@ metadata:
     argocd.argoproj.io/ignore-healthcheck: "true"
 spec:
   schedule: "*/5 * * * *"
-  concurrencyPolicy: Forbid
+  # A Job whose pod is on a dead node never ends, and must not hold up the next ones.
+  concurrencyPolicy: Replace
   startingDeadlineSeconds: 60
   successfulJobsHistoryLimit: 0
   failedJobsHistoryLimit: 0
@@ -29,6 +30,7 @@ spec:
           {{- include "netchecker.pullSecrets" . | nindent 10 }}
           serviceAccountName: {{ include "netchecker.account" (list $ "agent") }}
           automountServiceAccountToken: false
+          {{- with include "netchecker.taskPriority" . }}{{ nindent 10 . }}{{ end }}
           enableServiceLinks: false
           restartPolicy: Never
           terminationGracePeriodSeconds: 5
@@ -44,6 +46,16 @@ spec:
                   labelSelector:
                     matchLabels:
                       app: netchecker-agent
+              {{- if or (.Capabilities.APIVersions.Has "karpenter.sh/v1") (.Capabilities.APIVersions.Has "karpenter.sh/v1beta1") }}
+              # Karpenter may manage all nodes. That of the server is not empty, so the canary keeps no empty node alive there.
+              preferredDuringSchedulingIgnoredDuringExecution:
+                - weight: 100
+                  podAffinityTerm:
+                    topologyKey: kubernetes.io/hostname
+                    labelSelector:
+                      matchLabels:
+                        app: netchecker-server
+              {{- end }}
             {{- end }}
             {{- if not (hasKey $affinity "nodeAffinity") }}
             # Each pod that starts or ends on a node of Karpenter restarts that node's consolidateAfter.
@@ -79,9 +91,9 @@ spec:
                 {{- if .Values.networkPolicy.create }}
                 - -health-ports={{ .Values.agent.gossipPort }}
                 {{- end }}
+                {{- with include "netchecker.logFlag" . }}{{ nindent 16 . }}{{ end }}
               env:
                 - {name: MY_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-                {{- with include "netchecker.logEnv" . }}{{ nindent 16 . }}{{ end }}
               # No readiness probe: a pod without a working network must become an endpoint too.
               {{- include "netchecker.unusedProbe" . | nindent 14 }}
               ports:

@@ -6,5 +6,6 @@ metadata:
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 value: 1000000000
-description: netchecker's server and agents.
+preemptionPolicy: Never
+description: netchecker's pods. They are scheduled first, and evict no other pod.
 {{- end }}

@@ -41,10 +41,6 @@ rules:
   # Whose token an agent shows when it enrols.
   - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
   {{- end }}
-  # What it finds, as Events of the nodes.
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -135,6 +131,10 @@ rules:
     resources: [endpointslices]
     resourceNames: [kubernetes]
     verbs: [get, list, watch]
+  # What it finds, as Events of the nodes, which Kubernetes keeps in this namespace.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

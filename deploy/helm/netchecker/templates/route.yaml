@@ -12,14 +12,16 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  # The API server's defaults are written out, or Argo CD would see a difference.
   parentRefs:
-    {{- get $route "parentRefs" | toYaml | nindent 4 }}
+    {{- range get $route "parentRefs" }}
+    - {{ include "netchecker.merged" (list (dict "group" "gateway.networking.k8s.io" "kind" "Gateway") .) | indent 6 | trim }}
+    {{- end }}
   {{- with get $route "hostnames" }}
   hostnames:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   rules:
-    # The API server's defaults are written out, or Argo CD would see a difference.
     - backendRefs:
         - {group: "", kind: Service, name: netchecker-service, port: {{ .Values.server.port }}, weight: 1}
       matches:

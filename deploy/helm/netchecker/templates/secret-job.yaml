@@ -1,4 +1,4 @@
-{{- /* Without a cluster, each render would make new keys. A Job creates them in the cluster instead, once. */ -}}
+{{- /* Without a cluster, each render would make new keys and a new password. A Job creates them in the cluster instead, once. */ -}}
 {{- define "netchecker.keysHook" -}}
 name: netchecker-keys
 namespace: {{ (first .).Release.Namespace }}
@@ -9,7 +9,9 @@ annotations:
   helm.sh/hook-weight: {{ last . | quote }}
   helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
-{{- if not (or .Values.keys.existingSecret (include "netchecker.isConnected" .)) }}
+{{- /* With neither keys to create nor a Role, the Job is left out: the server starts without a password. */}}
+{{- $hasWork := or (not .Values.keys.existingSecret) (include "netchecker.rbac" .) }}
+{{- if and $hasWork (not (include "netchecker.isConnected" .)) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -22,10 +24,12 @@ kind: Role
 metadata:
   {{- include "netchecker.keysHook" (list . "-1") | nindent 2 }}
 rules:
+  {{- if not .Values.keys.existingSecret }}
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [netchecker-keys]
     verbs: [get, patch]
+  {{- end }}
   # No rule can limit create to one name.
   - apiGroups: [""]
     resources: [secrets]
@@ -77,4 +81,7 @@ spec:
         - name: keys
           {{- include "netchecker.taskContainer" . | nindent 10 }}
           command: [/netcheck, keys]
+          {{- if .Values.keys.existingSecret }}
+          args: [--only-password]
+          {{- end }}
 {{- end }}

@@ -42,13 +42,15 @@ spec:
       app: netchecker-server
   template:
     metadata:
-      {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.server.port) }}
-      {{- if .Values.server.webConfig.tls }}{{ $_ := set $scrape "prometheus.io/scheme" "https" }}{{ end }}
+      {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.server.port) }}
+      {{- if .Values.server.webConfig.tls }}{{ $_ := set $annotations "prometheus.io/scheme" "https" }}{{ end }}
       {{- $detail := include "netchecker.detail" . }}
       {{- if not (or (eq $detail "pairs") (include "netchecker.isMonitored" .)) }}
-      {{- $_ := set $scrape "prometheus.io/param_detail" $detail }}
+      {{- $_ := set $annotations "prometheus.io/param_detail" $detail }}
       {{- end }}
-      {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $scrape) | nindent 6 }}
+      {{- $urlsChecksum := include "netchecker.urlsChecksum" (list . "server") }}
+      {{- with $urlsChecksum }}{{ $_ := set $annotations "checksum/urls" . }}{{ end }}
+      {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $annotations) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
       serviceAccountName: {{ include "netchecker.account" (list $ "server") }}
@@ -127,6 +129,13 @@ spec:
             {{- include "netchecker.join" . | nindent 12 }}
             - -gossip-port={{ .Values.agent.gossipPort }}
             - -gossip-key-file=/etc/netchecker/gossip/gossip-key
+            - -password-file=/etc/netchecker/password/password
+            {{- if not (contains "accepted-findings-file" (include "netchecker.givenFlags" .)) }}
+            - -accepted-findings-file=/etc/netchecker/accepted-list/accepted.yaml
+            {{- end }}
+            {{- if not (contains "accepted-findings-optional" (include "netchecker.givenFlags" .)) }}
+            - -accepted-findings-optional
+            {{- end }}
             - -auth={{ .Values.auth }}
             {{- if eq .Values.auth "kubernetes" }}
             - -secret-file=/etc/netchecker/master/master-key
@@ -165,8 +174,7 @@ spec:
             - {{ printf "-external-url=%s" . | quote }}
             {{- end }}
             {{- with .Values.notifications.alertmanager }}
-            {{- with .urls }}
-            - {{ join "," . | printf "-alertmanager-urls=%s" | quote }}
+            {{- if .urls }}
             {{- if include "netchecker.isMonitored" $ }}
             - -alert-resolve-delay=90s
             {{- end }}
@@ -178,29 +186,22 @@ spec:
             - -alertmanager-http-config=/etc/netchecker/alertmanager/http.yml
             {{- end }}
             {{- end }}
-            {{- with .Values.notifications.webhook.url }}
-            - {{ printf "-webhook-url=%s" . | quote }}
+            {{- if .Values.notifications.webhook.url }}
             - -webhook-secret-file=/etc/netchecker/webhook/secret
             {{- end }}
-            {{- with .Values.notifications.otlp }}
-            {{- with .endpoint }}
-            - {{ printf "-otlp-endpoint=%s" . | quote }}
-            {{- end }}
-            {{- if .secretName }}
+            {{- if .Values.notifications.otlp.secretName }}
             - -otlp-http-config=/etc/netchecker/otlp/http.yml
-            {{- end }}
             {{- end }}
             {{- if .Values.server.allowOldAgents }}
             - -allow-unauthenticated-reports
             {{- end }}
-            {{- range .Values.server.args }}
-            - {{ . | quote }}
-            {{- end }}
+            {{- with include "netchecker.logFlag" . }}{{ nindent 12 . }}{{ end }}
+            {{- with include "netchecker.plainArgs" (list . "server") }}{{ trim . | nindent 12 }}{{ end }}
+          {{- if $urlsChecksum }}
+          envFrom: [{secretRef: {name: netchecker-server-urls}}]
+          {{- end }}
           env:
             {{- include "netchecker.env" . | nindent 12 }}
-            # Not flags, which the image of an earlier release would reject.
-            - {name: NETCHECKER_ACCEPTED_FINDINGS_FILE, value: /etc/netchecker/accepted-list/accepted.yaml}
-            - {name: NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL, value: "true"}
             {{- with include "netchecker.serverExtraEnv" . }}
             {{- . | nindent 12 }}
             {{- end }}
@@ -230,6 +231,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: gossip-key, mountPath: /etc/netchecker/gossip, readOnly: true}
+            - {name: reader-password, mountPath: /etc/netchecker/password, readOnly: true}
             - {name: master-key, mountPath: /etc/netchecker/master, readOnly: true}
             {{- if and .Values.store.etcd.endpoints .Values.store.etcd.secret }}
             - {name: etcd, mountPath: /etc/netchecker/etcd, readOnly: true}
@@ -256,6 +258,9 @@ spec:
       volumes:
         - name: gossip-key
           secret: {secretName: {{ include "netchecker.keys" . }}, items: [{key: gossip-key, path: gossip-key}], defaultMode: 0440}
+        # Without it, only a port-forward gets evidence.
+        - name: reader-password
+          secret: {secretName: netchecker-password, optional: true, defaultMode: 0440}
         - name: master-key
           secret: {secretName: {{ include "netchecker.keys" . }}, items: [{key: master-key, path: master-key}], defaultMode: 0440}
         {{- if and .Values.store.etcd.endpoints .Values.store.etcd.secret }}

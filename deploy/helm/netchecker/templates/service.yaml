@@ -16,6 +16,9 @@ spec:
   ports:
     - name: http-metrics
       protocol: TCP
+      {{- with get (.Values.service | default dict) "appProtocol" }}
+      appProtocol: {{ quote . }}
+      {{- end }}
       port: {{ .Values.server.port }}
       targetPort: http-metrics
       {{- $isTaken := and (include "netchecker.network" .) (eq (int .Values.server.nodePort) 31081) }}

@@ -12,6 +12,7 @@ spec:
   {{- include "netchecker.taskPod" . | nindent 2 }}
   serviceAccountName: {{ include "netchecker.account" (list $ "agent") }}
   automountServiceAccountToken: false
+  {{- with include "netchecker.taskPriority" . }}{{ nindent 2 . }}{{ end }}
   containers:
     - name: check
       {{- include "netchecker.taskContainer" . | nindent 6 }}
