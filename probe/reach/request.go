@@ -14,11 +14,11 @@ import (
 // Version is that of Request and Result. It changes when a field changes its meaning.
 const Version = 1
 
-// Revision counts the additions within a version. An agent ignores the fields of a request that are newer than itself.
+// Revision counts the additions within a version. netcheck rejects the result of an earlier revision.
 const Revision = 1
 
 const (
-	// MaxAddrs bounds Request.Addrs. Agents of revision 0 reject a longer list.
+	// MaxAddrs bounds Request.Addrs.
 	MaxAddrs = 32
 	// MaxMore bounds Request.More.
 	MaxMore = 256
@@ -109,7 +109,7 @@ type Result struct {
 	// Resolvers are the pod's name servers.
 	Resolvers   []netip.Addr  `json:"resolvers,omitempty"`
 	Connections []Connections `json:"connections"`
-	// TLS and HTTP are the exchange at the address that Primary returns. Revision 0 has no other.
+	// TLS and HTTP are the exchange at the address that Primary returns.
 	TLS       *TLS       `json:"tls,omitempty"`
 	HTTP      *HTTP      `json:"http,omitempty"`
 	Proxied   *Proxied   `json:"proxied,omitempty"`

@@ -21,13 +21,11 @@ func (r *run) inspectListeners(ctx context.Context) {
 	f := r.facts
 	for _, pod := range f.worthInspecting() {
 		result, why := f.tried, conclusion{}
-		if pod.UID != f.source.UID && !f.hasOldAgent() {
+		if pod.UID != f.source.UID {
 			result, why = r.tryInTarget(ctx, pod, trial.Request{Listeners: true})
 		}
 		switch {
 		case result == nil:
-		case result.Revision < trial.Revision:
-			why.message, why.remedy = "the agent's image is older than netcheck", useOwnImage
 		case result.Listeners == nil: // the name turned out to be the source's own
 			continue
 		case result.Listeners.Failure != "":

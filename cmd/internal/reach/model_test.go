@@ -37,7 +37,7 @@ type model struct {
 	targetPort uint16
 	// hasStaleRules loses all connections to the Service, and skipsBridge those that lead to the client's node.
 	hasStaleRules, skipsBridge bool
-	hasOldAgent, mayInspect    bool
+	mayInspect                 bool
 	others                     []runtime.Object
 	random                     *rand.Rand
 }
@@ -103,9 +103,6 @@ func (m *model) answer(request trial.Request) *trial.Result {
 	result := &trial.Result{
 		Revision: trial.Revision, Control: &trial.Lookup{},
 		Lookup: &trial.Lookup{Addrs: []netip.Addr{serviceAddr.Addr()}},
-	}
-	if m.hasOldAgent {
-		result.Revision, request.More, request.Backends, request.FetchAll = 0, nil, nil, false
 	}
 	fetch := func(addr netip.AddrPort) *trial.HTTP {
 		s, failure := m.dial(addr)

@@ -110,14 +110,10 @@ func (f *facts) plan() trial.Request {
 	return request
 }
 
-// alignResult gives the results of all agents one form: every endpoint has been tried, each exchange stands at its
-// address, and the result's own is the one that a client would get.
+// alignResult drops the endpoints that were not tried, and gives the result the exchange that a client would get.
 func (f *facts) alignResult() {
 	result := f.tried
 	f.endpoints = slices.DeleteFunc(f.endpoints, func(e endpoint) bool { return result.To(e.addr) == nil })
-	if c := result.Primary(f.request); c != nil && result.Revision == 0 {
-		c.TLS, c.HTTP = result.TLS, result.HTTP
-	}
 	fronts := slices.Concat(f.resolved(), f.addrs)
 	if len(fronts) == 0 {
 		fronts = f.used()

@@ -23,9 +23,7 @@ func TestObserve_StatesWhatItLeavesOut(t *testing.T) {
 	m := newModel(1)
 	m.add("db", 5000, 1, 8080)
 	wantVerdict(t, m.observe(t).facts, "ok", "128 of its 5000 endpoints")
-	m.hasOldAgent = true
-	wantVerdict(t, m.observe(t).facts, "ok", "31 of its 5000 endpoints", "31 got connections but no request", "older")
-	m.hasOldAgent, m.targetPort = false, 80
+	m.targetPort = 80
 	wantVerdict(t, m.observe(t).facts, "failing wrong_target_port", "only the endpoints that were tried")
 }
 

@@ -43,10 +43,6 @@ func (f *facts) limitsOfAddresses() (list []string) {
 		list = append(list,
 			fmt.Sprintf("The attempts cover %d of its %d endpoints.", f.usable-f.untriedEndpoints(), f.usable))
 	}
-	if f.hasOldAgent() {
-		list = append(list, "The agent's image is older than netcheck, and misses search domains, stalled bodies and "+
-			"self-signed certificates.")
-	}
 	return list
 }
 

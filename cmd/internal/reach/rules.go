@@ -25,7 +25,7 @@ var faultRules = []rule{
 }
 
 // doubtRules hold if nothing has failed, and that does not show that the application would succeed.
-var doubtRules = []rule{noRequest, pausedBody, answeredByProxy, largePacketsLost}
+var doubtRules = []rule{pausedBody, answeredByProxy, largePacketsLost}
 
 func firstConclusion(f *facts, rules []rule) *conclusion {
 	for _, rule := range rules {

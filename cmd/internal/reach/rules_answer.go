@@ -81,18 +81,6 @@ func failedTLS(handshake *trial.TLS) *conclusion {
 		"a port without TLS", "a server that wants a client certificate", "a proxy without a backend")
 }
 
-const useOwnImage = "Use the image of netcheck's release."
-
-func (f *facts) hasOldAgent() bool { return f.tried.Revision < trial.Revision }
-
-// noRequest holds if an older agent has not fetched a URL whose host it could not match to an address.
-func noRequest(f *facts) *conclusion {
-	if f.target.URL == nil || f.tried.HTTP != nil || len(f.used()) == 0 {
-		return nil
-	}
-	return undecided(stepHTTP, causeNoResult, "Connections open, but the agent sent no request.", useOwnImage)
-}
-
 // pausedBody holds for a body that has stopped, and that an idle stream would explain as well as a fault.
 func pausedBody(f *facts) *conclusion {
 	for _, addr := range f.used() {

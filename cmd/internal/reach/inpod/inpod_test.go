@@ -32,9 +32,10 @@ func TestInPod_RefusesStaticAndWindowsPodsUnasked(t *testing.T) {
 }
 
 func TestDecode_WantsACompleteResultForEachRequest(t *testing.T) {
-	const empty, resolved = `{"version":1}`, `{"version":1,"lookup":{},"control":{}}`
+	const empty, resolved = `{"version":1,"revision":1}`, `{"version":1,"revision":1,"lookup":{},"control":{}}`
 	for log, isValid := range map[string]bool{
 		empty + resolved: true, empty: false, empty + empty: false, `{"version":0}` + resolved: false,
+		`{"version":1}` + resolved: false,
 	} {
 		if _, err := decode([]byte(log), trial.Batch{{}, {Host: "db"}}); (err == nil) != isValid {
 			t.Errorf("%s: %v", log, err)

@@ -174,13 +174,18 @@ func (r Runner) read(ctx context.Context, pod *corev1.Pod, container string, bat
 	if err == nil {
 		outcome.Results, err = decode(text, batch)
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, errOtherVersion):
+		outcome.Obstacle = &Obstacle{CauseNoResult, err.Error(), "Use the image of netcheck's release."}
+	case err != nil:
 		outcome.Obstacle = &Obstacle{CauseNoResult,
 			fmt.Sprintf("the result of container %s cannot be read: %v", container, err),
 			"Check that kubectl logs works for pods on " + pod.Spec.NodeName + "."}
 	}
 	return outcome
 }
+
+var errOtherVersion = errors.New("the agent's image is of another version than netcheck")
 
 func decode(text []byte, batch trial.Batch) (results []*trial.Result, _ error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -189,8 +194,8 @@ func decode(text []byte, batch trial.Batch) (results []*trial.Result, _ error) {
 		switch err := decoder.Decode(result); {
 		case err != nil:
 			return nil, err
-		case result.Version != trial.Version:
-			return nil, fmt.Errorf("version %d, want %d", result.Version, trial.Version)
+		case result.Version != trial.Version, result.Revision < trial.Revision:
+			return nil, errOtherVersion
 		case !result.Covers(request):
 			return nil, errors.New("it is incomplete")
 		}
