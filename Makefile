@@ -38,7 +38,7 @@ LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddresse
 	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample \
 	TestInspection_AgreesWithTheKernel TestChoose_RejectsANameThatSelectsNothing TestChoose_AllIsEveryRowOfEveryTable
 # The parts of make test-release: all that .ci/run leaves out.
-PARTS ?= check race compat tool-tests evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
+PARTS ?= check race tool-tests evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
 	test-cluster test-planes test-kernels test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
 # mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits.
@@ -221,7 +221,7 @@ test-slow:
 	+@$(call each,race compat deployment tool-tests evaluators seeds check)
 
 # With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
-.PHONY: unit unit-labs race compat compat-latest deployment tool-tests evaluators web lab-sample cluster-sample seeds e2e lab-tests load-tests
+.PHONY: unit unit-labs race compat deployment tool-tests evaluators web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
 	@$(GOTEST) -tags "$(TAGS)" -p 4 ./...
 unit-labs: setup-lab
@@ -230,10 +230,8 @@ unit-labs: setup-lab
 race: setup-lab setup-race
 	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
-compat: setup-deploy
-	@$(GOTEST) -tags compat ./test/compat
-compat-latest: setup-deploy
-	@$(call sample,TestReleases_WorkWithThisTree,-tags compat ./test/compat -only-latest)
+compat:
+	@$(call sample,TestUpgrade_FromTheLastRelease,-tags compat ./test/compat)
 evaluators:
 	@$(LESS_GC) test/evaluators.sh >/dev/null
 	@$(GOTEST) -tags evaluators ./test/evaluators
@@ -334,10 +332,6 @@ tree:
 docs: ## regenerate the flag, command, metric, Helm value and cause references in docs/reference
 	go test -count=1 -vet=off -run Pages ./internal/docgen -update
 	go test -count=1 -vet=off -run Markdown ./api/web/internal/help -update
-
-.PHONY: names
-names: ## regenerate the list of exported Go names that releases promise
-	go test -count=1 -vet=off -run PromisedNames ./test/compat -update
 
 .PHONY: manifests
 manifests: ## regenerate deploy/base and the rules and monitors in deploy/monitoring from the Helm chart

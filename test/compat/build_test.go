@@ -34,7 +34,6 @@ func tool(dir, name string, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.Command(name, args...)
 	cmd.Dir, cmd.Stderr = dir, &stderr
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS="+os.Getenv("GOFLAGS")+" -trimpath -buildvcs=false")
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &stderr)
@@ -73,7 +72,7 @@ func tree(t *testing.T) version {
 	t.Helper()
 	v, err := buildTree()
 	check(t, err)
-	v.goSource(t) // go test repeats a cached result unless a file that the test itself opened has changed
+	check(t, listSource(v.source))
 	return v
 }
 
@@ -129,31 +128,16 @@ func (v version) run(t *testing.T, env []string, program string, args ...string)
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-// goSource returns the Go code of the product, without tests.
-func (v version) goSource(t *testing.T) string {
-	t.Helper()
-	return concatenate(t, v.source, func(name string) bool {
-		return strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
-	})
-}
-
-// concatenate returns the text of the chosen files below dir, apart from those of tests and tools.
-func concatenate(t *testing.T, dir string, choose func(name string) bool) string {
-	t.Helper()
-	var all strings.Builder
-	files := os.DirFS(dir)
-	check(t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil || name == ".":
+// listSource makes the test depend on the programs' source: go test repeats a cached result unless a file has
+// changed in a directory that the test itself has listed.
+func listSource(source string) error {
+	var errs []error
+	for _, dir := range []string{"api", "cmd", "internal", "mesh", "probe"} {
+		errs = append(errs, filepath.WalkDir(filepath.Join(source, dir), func(_ string, _ fs.DirEntry, err error) error {
 			return err
-		case entry.IsDir() && (name == "test" || name == "tools" || name[0] == '.' || entry.Name() == "testdata"):
-			return fs.SkipDir
-		case entry.Type().IsRegular() && choose(name):
-			all.WriteString(readFile(t, files, name) + "\n")
-		}
-		return nil
-	}))
-	return all.String()
+		}))
+	}
+	return errors.Join(errs...)
 }
 
 // writeProgram writes an executable file. A process forked meanwhile would inherit the open file, and starting the

@@ -123,15 +123,6 @@ func (s checkpointStore) record(t *testing.T, v version) string {
 		}
 		return err
 	})
-	awaitFindings := func(n int) {
-		c.await(fmt.Sprint(n, " findings"), func() error {
-			m, err := c.matrix()
-			if err == nil && len(m.Findings) != n {
-				err = fmt.Errorf("%+v", m.Findings)
-			}
-			return err
-		})
-	}
 	for i, agent := range []*slot{c.agents[5], c.agents[2]} {
 		agent.kill()
 		c.await("an opening", func() error {
@@ -141,9 +132,9 @@ func (s checkpointStore) record(t *testing.T, v version) string {
 	}
 	hook.isDown.Store(true)
 	c.startAgents(v, c.agents[2])
-	awaitFindings(1)
+	c.awaitFindings(1)
 	c.agents[0].kill()
-	awaitFindings(2)
+	c.awaitFindings(2)
 	time.Sleep(3 * time.Second) // a new finding reaches the outbox only after its checkpoint
 	c.stopServer()
 	return read()
@@ -153,7 +144,7 @@ func (s checkpointStore) record(t *testing.T, v version) string {
 var datedValues = regexp.MustCompile(`\.(summary|detail|generated_at) = `)
 
 // answers returns what a server without agents says of a checkpoint's findings, and the events that it delivers.
-func (s checkpointStore) answers(t *testing.T, v version, content string) promises {
+func (s checkpointStore) answers(t *testing.T, v version, content string) lines {
 	c, hook := newCluster(t, 0), serveWebhook(t)
 	flags, _ := s.open(t, content)
 	c.startServer(v, slices.Concat(flags, hook.flags, []string{"-gossip-port=0"})...)
@@ -163,13 +154,12 @@ func (s checkpointStore) answers(t *testing.T, v version, content string) promis
 		return err
 	})
 	_, documents["findings"] = c.get("/api/v1/findings")
-	p := promises{}
+	values := lines{}
 	for name, text := range documents {
-		d := parseDocument(t, text, p)
-		d.addValues(name+" ", d.root)
+		values.addDocument(t, name, text)
 	}
-	maps.DeleteFunc(p, func(line string, _ bool) bool { return datedValues.MatchString(line) })
-	return p
+	maps.DeleteFunc(values, func(line string, _ bool) bool { return datedValues.MatchString(line) })
+	return values
 }
 
 func TestCheckpoint_OpensWhole(t *testing.T) {
@@ -181,8 +171,8 @@ func TestCheckpoint_OpensWhole(t *testing.T) {
 		for _, s := range checkpointStores {
 			t.Run(r.commit+" "+s.name, func(t *testing.T) {
 				t.Parallel()
-				got := s.answers(t, tree(t), readFile(t, r.recorded(t), s.contentFile()))
-				r.reportBroken(t, r.promised(t, s.answersFile()).without(got))
+				got := s.answers(t, tree(t), r.file(t, s.contentFile()))
+				wantAll(t, got, parseLines(r.file(t, s.answersFile())))
 			})
 		}
 	}

@@ -64,6 +64,8 @@ type cluster struct {
 	flags  []string // of all programs
 	server *slot
 	agents []*slot
+	// postTo is the agents' -serverendpoint.
+	postTo string
 }
 
 func newCluster(t *testing.T, agents int, flags ...string) *cluster {
@@ -79,6 +81,7 @@ func newCluster(t *testing.T, agents int, flags ...string) *cluster {
 		return s
 	}
 	c := &cluster{t: t, flags: flags, server: newSlot("node1", "server", "127.0.0.1")}
+	c.postTo = c.endpoint()
 	for i := range agents {
 		network := [...]string{"pod", "host"}[i%2]
 		c.agents = append(c.agents, newSlot(fmt.Sprint("node", i/2+1), network, fmt.Sprint("127.0.1.", i+1)))
@@ -91,7 +94,7 @@ func (c *cluster) start(s *slot, v version, program string, args ...string) {
 	c.t.Helper()
 	s.starts++
 	s.pod = fmt.Sprintf("%s-%s-%d", s.node, s.network, s.starts)
-	// Versions that cannot gossip with the server still need each other, so one agent is a seed too.
+	// The server may not gossip, so one agent is a seed too.
 	seeds := c.server.ip + ":" + c.server.gossipPort
 	if len(c.agents) > 0 {
 		seeds += "," + c.agents[0].ip + ":" + c.agents[0].gossipPort
@@ -131,32 +134,24 @@ func (c *cluster) awaitServer(ended <-chan struct{}) {
 func (c *cluster) startAgents(v version, agents ...*slot) {
 	c.t.Helper()
 	for _, s := range agents {
-		c.start(s, v, agentProgram, "-serverendpoint", c.endpoint(), "-network", s.network, "-probe-port", s.port,
+		c.start(s, v, agentProgram, "-serverendpoint", c.postTo, "-network", s.network, "-probe-port", s.port,
 			"-reportinterval", "2", "-zone", "zone1", "-probeurls", c.server.url()+"/api/v1/ping",
 			"-services", "web=tcp://"+c.endpoint())
 	}
 }
 
-// stop ends processes as the kubelet does. It calls meanwhile until they have ended.
-func (c *cluster) stop(meanwhile func(), slots ...*slot) {
+// stop ends a process as the kubelet does.
+func (c *cluster) stop(s *slot) {
 	c.t.Helper()
-	for _, s := range slots {
-		check(c.t, s.cmd.Process.Signal(syscall.SIGTERM))
-	}
-	for _, s := range slots {
-		c.await("the end of "+s.pod, func() error {
-			select {
-			case <-s.ended:
-				return nil
-			default:
-				meanwhile()
-				return fmt.Errorf("process %d is running", s.cmd.Process.Pid)
-			}
-		})
+	check(c.t, s.cmd.Process.Signal(syscall.SIGTERM))
+	select {
+	case <-s.ended:
+	case <-time.After(patience):
+		c.t.Fatalf("%s is still running", s.pod)
 	}
 }
 
-func (c *cluster) stopServer() { c.stop(func() {}, c.server) }
+func (c *cluster) stopServer() { c.stop(c.server) }
 
 // await calls condition until it returns nil.
 func (c *cluster) await(what string, condition func() error) {
@@ -195,26 +190,54 @@ func (c *cluster) wantStatus(path string, want int) error {
 	return nil
 }
 
+func (c *cluster) getJSON(path string, into any) error {
+	status, body := c.get(path)
+	if status != http.StatusOK {
+		return fmt.Errorf("GET %s: status %d: %s", path, status, body)
+	}
+	return json.Unmarshal([]byte(body), into)
+}
+
 // matrix is the part of /api/v1/matrix that the tests wait for.
 type matrix struct {
-	Nodes []struct {
+	Verdict string
+	Nodes   []struct {
 		Agents map[string]struct{ Name, State string }
 	}
-	Pairs    []path // those that are ok
-	Findings []struct{ Summary string }
+	Pairs []path // those that are ok
 }
 
 type path struct{ Source, Destination, Path string }
 
 func (c *cluster) matrix() (m matrix, err error) {
-	status, body := c.get("/api/v1/matrix?state=ok")
-	if status != http.StatusOK {
-		return m, fmt.Errorf("GET /api/v1/matrix: status %d: %s", status, body)
-	}
-	return m, json.Unmarshal([]byte(body), &m)
+	err = c.getJSON("/api/v1/matrix?state=ok&detail=full", &m)
+	return m, err
 }
 
-// reporting returns an error unless the server has current rows of the agents' present processes.
+// findings returns the IDs of the findings that a query selects.
+func (c *cluster) findings(query string) (ids []string, err error) {
+	var answer struct{ Findings []struct{ ID string } }
+	err = c.getJSON("/api/v1/findings"+query, &answer)
+	for _, f := range answer.Findings {
+		ids = append(ids, f.ID)
+	}
+	return ids, err
+}
+
+// awaitFindings waits until so many findings are open, and returns their IDs.
+func (c *cluster) awaitFindings(n int) (ids []string) {
+	c.t.Helper()
+	c.await(fmt.Sprint(n, " findings"), func() (err error) {
+		ids, err = c.findings("")
+		if err == nil && len(ids) != n {
+			err = fmt.Errorf("%q are open", ids)
+		}
+		return err
+	})
+	return ids
+}
+
+// reporting returns an error unless the server has recent updates of the agents' present processes.
 func (m *matrix) reporting(agents ...*slot) error {
 	states := map[string]string{}
 	for _, node := range m.Nodes {
@@ -230,12 +253,24 @@ func (m *matrix) reporting(agents ...*slot) error {
 	return nil
 }
 
-// awaitHealthy waits until all agents send rows and reports, every path has been ok, and there is no finding. The paths
-// need not be ok at the same moment: on a busy machine, agents that lag report theirs as unknown.
+func (c *cluster) awaitReporting(agents ...*slot) {
+	c.t.Helper()
+	c.await("updates", func() error {
+		m, err := c.matrix()
+		if err != nil {
+			return err
+		}
+		return m.reporting(agents...)
+	})
+}
+
+// awaitHealthy waits until all agents send updates and reports, every path has been ok, and the verdict is ok. The
+// paths need not be ok at the same moment: on a busy machine, agents that lag report theirs as unknown.
 func (c *cluster) awaitHealthy(stage string) {
 	c.t.Helper()
 	worked := map[path]bool{}
 	c.await(stage, func() error { return c.healthy(worked) })
+	c.awaitFindings(0)
 }
 
 func (c *cluster) healthy(worked map[path]bool) error {
@@ -249,23 +284,15 @@ func (c *cluster) healthy(worked map[path]bool) error {
 	for _, p := range m.Pairs {
 		worked[p] = true
 	}
-	if want := len(c.agents) * (len(c.agents) - 1); len(worked) != want || len(m.Findings) > 0 {
-		return fmt.Errorf("%d of %d paths have been ok: %v, findings: %+v", len(worked), want, worked, m.Findings)
+	if want := len(c.agents) * (len(c.agents) - 1); len(worked) != want || m.Verdict != "ok" {
+		return fmt.Errorf("verdict %s, and %d of %d paths have been ok: %v", m.Verdict, len(worked), want, worked)
 	}
 	for _, s := range c.agents {
 		if err := c.wantStatus("/api/v1/agents/"+s.pod, http.StatusOK); err != nil {
 			return err
 		}
 	}
-	return c.wantStatus("/api/v1/connectivity_check", http.StatusOK)
-}
-
-func (c *cluster) hasFinding() error {
-	m, err := c.matrix()
-	if err == nil && len(m.Findings) == 0 {
-		err = fmt.Errorf("no finding, and %d paths are ok", len(m.Pairs))
-	}
-	return err
+	return nil
 }
 
 // fileFlag writes text to a file and returns a flag that names it.

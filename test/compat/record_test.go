@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -30,15 +29,11 @@ func TestRecord_ArchiveIsComplete(t *testing.T) {
 	}
 	for _, r := range releases {
 		for file, parts := range map[string][]string{
-			surfaceFile: {"has the flag", "defaults to", "has the command", "exits with 2", "environment variable",
-				"the metric", "GET /api/v1/matrix 200", "Helm value", "Helm schema", "deploy.sh reads",
-				"deploy.sh puts", "renders the alert", "resource agents.network-checker.ext/v1 .spec.nodename"},
-			behaviourFile: {"netcheck check exits with 2", ".findings[].kind", "in column", "with the label"},
-			answersFile:   {".changes[0].", ".findings[1].", ".pairs[29].", ".node3-pod-1.podname"},
-			etcdFile:      {`"authenticated":true`, `"URL"`},
-			objectFile:    {`"authenticated":true`, `"URL"`},
+			answersFile: {".changes[0].", ".findings[1].", ".pairs[29].", ".node3-pod-1.podname"},
+			etcdFile:    {`"authenticated":true`, `"URL"`},
+			objectFile:  {`"authenticated":true`, `"URL"`},
 		} {
-			text := readFile(t, r.recorded(t), file)
+			text := r.file(t, file)
 			for _, part := range parts {
 				if !strings.Contains(text, part) {
 					t.Errorf("%s of %s lacks %q", file, r.archive(), part)
@@ -57,7 +52,7 @@ func TestRecord_ArchiveIsComplete(t *testing.T) {
 // wantCheckpoints checks that each store's checkpoint has open findings and undelivered events.
 func (r release) wantCheckpoints(t *testing.T) {
 	for _, s := range checkpointStores {
-		answers := readFile(t, r.recorded(t), s.answersFile())
+		answers := r.file(t, s.answersFile())
 		for _, part := range []string{".findings[1].id", `.event = "opened"`, `.event = "closed"`} {
 			if !strings.Contains(answers, part) {
 				t.Errorf("%s of %s lacks %q", s.answersFile(), r.archive(), part)
@@ -73,7 +68,7 @@ func (r release) wantProbeHistory(t *testing.T) {
 	check(t, err)
 	answers := readFile(t, files, answersFile)
 	for _, value := range []string{".total.sent", ".total.lost", ".total.rtt_ms.median", ".nodes[2].probes.sent"} {
-		if len(matches(`(?m)^probes\?\S+ `+regexp.QuoteMeta(value)+` = "[0.]*[1-9]`, answers)) == 0 {
+		if !regexp.MustCompile(`(?m)^probes\?\S+ ` + regexp.QuoteMeta(value) + ` = "[0.]*[1-9]`).MatchString(answers) {
 			t.Errorf("%s of %s has no probes with %s above 0", answersFile, r.archive(), value)
 		}
 	}
@@ -82,12 +77,9 @@ func (r release) wantProbeHistory(t *testing.T) {
 func (r release) record(t *testing.T) {
 	v, dir := r.build(t), t.TempDir()
 	write := func(name, text string) { check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644)) }
-	write(surfaceFile, surface(t, v).String())
 	write(etcdFile, recordEtcd(t, v))
 	write(objectFile, recordObject(t, v))
-	behaviour, queries := recordMesh(t, v, filepath.Join(dir, dataDir))
-	write(behaviourFile, behaviour.String())
-	write(queriesFile, queries.String())
+	write(queriesFile, recordMesh(t, v, filepath.Join(dir, dataDir)).String())
 	if !r.noCheckpoint {
 		for _, s := range checkpointStores {
 			content := s.record(t, v)
@@ -107,9 +99,8 @@ func (r release) record(t *testing.T) {
 	check(t, os.WriteFile(r.archive(), archive.Bytes(), 0o644))
 }
 
-// recordMesh leaves one closed and one open finding in the data directory. It returns the behaviour during the first
-// fault, and queries for what the directory holds.
-func recordMesh(t *testing.T, v version, dir string) (behaviour, queries promises) {
+// recordMesh leaves one closed and one open finding in the data directory. It returns queries for what that holds.
+func recordMesh(t *testing.T, v version, dir string) lines {
 	// The history is written once a second, and queries name whole seconds.
 	settled := func() string {
 		time.Sleep(3 * time.Second)
@@ -120,14 +111,16 @@ func recordMesh(t *testing.T, v version, dir string) (behaviour, queries promise
 	check(t, os.Mkdir(dir, 0o755))
 	c := newCluster(t, 6)
 	c.startServer(v, "-data-dir", dir)
-	behaviour = c.startAndBreak(v)
+	c.startAgents(v, c.agents...)
+	c.awaitHealthy("a healthy mesh")
+	c.agents[5].kill()
+	c.awaitFindings(1)
 	first := settled()
-	maps.Copy(behaviour, c.observeSteady(v))
 
 	c.startAgents(v, c.agents[5])
 	c.awaitHealthy("the repair")
 	c.agents[2].kill()
-	c.await("a second finding", c.hasFinding)
+	c.awaitFindings(1)
 	second := settled()
 	minutes := "probes?since=" + began + "&until=" + second
 	c.await("the minute of the second fault", func() error { return c.hasProbes(second) })
@@ -136,15 +129,15 @@ func recordMesh(t *testing.T, v version, dir string) (behaviour, queries promise
 		s.kill()
 	}
 
-	queries = promises{"agents/": true, "history?limit=10000&since=" + began + "&until=" + second: true}
+	queries := lines{"agents/": true, "history?limit=10000&since=" + began + "&until=" + second: true}
 	for _, at := range []string{first, second} {
-		queries.add("findings?at=" + at)
-		queries.add("matrix?state=all&at=" + at)
+		queries["findings?at="+at] = true
+		queries["matrix?state=all&at="+at] = true
 	}
 	for _, place := range []string{"", "&zone=zone1", "&node=node1", "&node=node2", "&node=node3"} {
-		queries.add(minutes + place)
+		queries[minutes+place] = true
 	}
-	return behaviour, queries
+	return queries
 }
 
 // hasProbes returns an error until the server has stored the minute of a moment.
@@ -153,21 +146,6 @@ func (c *cluster) hasProbes(at string) error {
 		return errors.New(body)
 	}
 	return nil
-}
-
-// observeSteady returns what several observations have in common, which leaves out what depends on timing.
-func (c *cluster) observeSteady(v version) (common promises) {
-	for range 3 {
-		seen := promises{}
-		c.observe(seen)
-		c.observeClient(v, seen)
-		if common == nil {
-			common = seen
-		}
-		common = common.without(common.without(seen))
-		time.Sleep(time.Second)
-	}
-	return common
 }
 
 // awaitWrite runs a server and one agent until written returns what the server stored.

@@ -33,6 +33,8 @@ const (
 // storedAgent is the agent whose report the etcd record and the object hold.
 const storedAgent = "node1-pod-1"
 
+var damageCounter = regexp.MustCompile(`(?m)^netchecker_\w+_damaged_total\S* (.*)`)
+
 func TestDataDir_OpensWhole(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases {
@@ -43,9 +45,9 @@ func TestDataDir_OpensWhole(t *testing.T) {
 			for range 2 { // the first start may convert the files
 				c := newCluster(t, 0)
 				stop := c.serveInProcess(dir)
-				r.reportBroken(t, r.promised(t, answersFile).without(c.answers(files)))
+				wantAll(t, c.answers(files), parseLines(readFile(t, files, answersFile)))
 				_, metrics := c.get("/metrics")
-				damaged := matches(`(?m)^netchecker_\w+_damaged_total\S* (.*)`, metrics)
+				damaged := damageCounter.FindAllStringSubmatch(metrics, -1)
 				if len(damaged) == 0 {
 					t.Error("no metric counts damage")
 				}
@@ -97,24 +99,27 @@ func (c *cluster) serveInProcess(dir string) (stop func()) {
 var dateOfObservation = regexp.MustCompile(`(last observed at )\d{4}-\d\d-\d\d `)
 
 // answers returns every value in the server's answers to the recorded queries.
-func (c *cluster) answers(files fs.FS) promises {
-	p := promises{}
-	for query := range readPromises(c.t, files, queriesFile) {
-		_, body := c.get("/api/v1/" + query)
-		d := parseDocument(c.t, dateOfObservation.ReplaceAllString(body, "$1"), p)
-		d.addValues(query+" ", d.root)
+func (c *cluster) answers(files fs.FS) lines {
+	values := lines{}
+	for query := range parseLines(readFile(c.t, files, queriesFile)) {
+		path := "/api/v1/" + query
+		if strings.HasPrefix(query, "matrix?") {
+			path += "&detail=full"
+		}
+		_, body := c.get(path)
+		values.addDocument(c.t, query, dateOfObservation.ReplaceAllString(body, "$1"))
 	}
-	maps.DeleteFunc(p, func(line string, _ bool) bool { // these depend on the time of the query
+	maps.DeleteFunc(values, func(line string, _ bool) bool { // these depend on the time of the query
 		return strings.Contains(line, ".kept.until ") || strings.Contains(line, ".generated_at ")
 	})
-	return p
+	return values
 }
 
 func TestEtcdRecord_OpensWhole(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases {
 		var pair etcdPair
-		check(t, json.Unmarshal([]byte(readFile(t, r.recorded(t), etcdFile)), &pair))
+		check(t, json.Unmarshal([]byte(r.file(t, etcdFile)), &pair))
 		etcd := serveEtcd(t, map[string][]byte{pair.Key: pair.Value})
 		s, err := store.OpenEtcd(store.EtcdConfig{Endpoints: []string{etcd.address}, Tree: "netchecker"}, quiet())
 		check(t, err)
@@ -126,7 +131,7 @@ func TestEtcdRecord_OpensWhole(t *testing.T) {
 func TestAgentObject_OpensWhole(t *testing.T) {
 	t.Parallel()
 	for _, r := range releases {
-		object := readFile(t, r.recorded(t), objectFile)
+		object := r.file(t, objectFile)
 		var parts struct{ Spec json.RawMessage }
 		check(t, json.Unmarshal([]byte(object), &parts))
 		s, err := store.OpenKube(&rest.Config{Host: serveAgents(t, object).url}, "netchecker", quiet())
@@ -154,10 +159,8 @@ func (r release) wantReport(t *testing.T, s api.Store, written string) {
 		Authenticated bool `json:"authenticated"`
 	}{record.Report, record.Authenticated})
 	check(t, err)
-	values := func(text string) promises {
-		d := parseDocument(t, text, promises{})
-		d.addValues("stored report ", d.root)
-		return d.to
-	}
-	r.reportBroken(t, values(written).without(values(string(read))))
+	got, want := lines{}, lines{}
+	got.addDocument(t, r.commit, string(read))
+	want.addDocument(t, r.commit, written)
+	wantAll(t, got, want)
 }

@@ -1,0 +1,157 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// upgrade is a healthy mesh of the last release, with a secret and a data directory.
+type upgrade struct {
+	*cluster
+	next        version
+	serverFlags []string
+}
+
+func TestUpgrade_FromTheLastRelease(t *testing.T) {
+	last, next := releases[len(releases)-1].build(t), tree(t)
+	newUpgrade := func(t *testing.T) *upgrade {
+		return &upgrade{newCluster(t, 6, secretFlag(t)), next, []string{"-data-dir", t.TempDir()}}
+	}
+	start := func(u *upgrade) {
+		u.startServer(last, u.serverFlags...)
+		u.startAgents(last, u.agents...)
+		u.awaitHealthy("the release alone")
+	}
+	t.Run("server first", func(t *testing.T) {
+		u := newUpgrade(t)
+		start(u)
+		u.replaceServer()
+		u.awaitHealthy("the new server")
+		u.replaceAgents()
+		u.wantFindingsEver()
+	})
+	t.Run("agents first", func(t *testing.T) {
+		u := newUpgrade(t)
+		start(u)
+		u.replaceAgents()
+		u.replaceServer()
+		u.awaitHealthy("the new server")
+		u.wantFindingsEver()
+	})
+	t.Run("during a fault", func(t *testing.T) {
+		u := newUpgrade(t)
+		start(u)
+		dead, others := u.agents[5], u.agents[:5]
+		dead.kill()
+		id := u.awaitFindings(1)[0]
+		u.replaceServer()
+		u.awaitReporting(others...)
+		if open := u.awaitFindings(1); open[0] != id {
+			t.Errorf("the finding %s has become %s", id, open[0])
+		}
+		u.startAgents(next, dead)
+		u.awaitHealthy("the repair")
+		u.wantFindingsEver(id)
+	})
+	// After a 400 or an unsigned answer, an agent of the last release posts no update until it is asked for one.
+	for _, status := range []int{http.StatusBadRequest, http.StatusOK} {
+		t.Run(fmt.Sprint("after a proxy's ", status), func(t *testing.T) {
+			u := newUpgrade(t)
+			u.serverFlags = append(u.serverFlags, "-gossip-port=0") // agents must not learn the server's own address
+			proxy := u.interpose()
+			start(u)
+			u.stopServer()
+			proxy.answerEachAgent(status)
+			u.await("an update of each agent", func() error { return proxy.hasAnswered(len(u.agents)) })
+			u.startServer(next, u.serverFlags...)
+			u.awaitHealthy("the new server")
+			u.wantFindingsEver()
+		})
+	}
+}
+
+func (u *upgrade) replaceServer() {
+	u.stopServer()
+	u.startServer(u.next, u.serverFlags...)
+}
+
+// replaceAgents replaces one agent at a time.
+func (u *upgrade) replaceAgents() {
+	for _, agent := range u.agents {
+		u.stop(agent)
+		u.startAgents(u.next, agent)
+		u.awaitReporting(agent)
+	}
+	u.awaitHealthy("the new agents")
+}
+
+// wantFindingsEver checks the IDs of all findings, open or closed, that any of the servers has had.
+func (u *upgrade) wantFindingsEver(want ...string) {
+	u.t.Helper()
+	got, err := u.findings("?since=1h")
+	check(u.t, err)
+	if !slices.Equal(got, want) {
+		_, body := u.get("/api/v1/findings?since=1h")
+		u.t.Errorf("findings %q, want %q: %s", got, want, body)
+	}
+}
+
+// proxy stands between the agents and the server.
+type proxy struct {
+	mu       sync.Mutex // guards the following
+	status   int
+	answered map[string]bool
+}
+
+// interpose makes the agents that start later post through a proxy.
+func (c *cluster) interpose() *proxy {
+	p := &proxy{answered: map[string]bool{}}
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.endpoint()})
+	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if status := p.statusFor(r.URL.Path); status != 0 {
+			http.Error(w, "{}", status)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	c.t.Cleanup(server.Close)
+	c.postTo = server.Listener.Addr().String()
+	return p
+}
+
+// answerEachAgent makes the proxy answer the next update of each agent itself.
+func (p *proxy) answerEachAgent(status int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.status = status
+}
+
+// statusFor returns 0 for a request that goes to the server.
+func (p *proxy) statusFor(path string) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.status == 0 || !strings.HasSuffix(path, "/row") || p.answered[path] {
+		return 0
+	}
+	p.answered[path] = true
+	return p.status
+}
+
+func (p *proxy) hasAnswered(agents int) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.answered) < agents {
+		return fmt.Errorf("the proxy has answered only %v", p.answered)
+	}
+	return nil
+}
