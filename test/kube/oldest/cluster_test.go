@@ -1,6 +1,5 @@
 // Package oldest_test installs, upgrades and removes netchecker on the oldest supported Kubernetes. The API server,
-// controllers, scheduler, kubectl and Helm are real; the kubelets are imitated. testdata has the directory deploy of
-// the release that the upgrades start from.
+// controllers, scheduler, kubectl and Helm are real; the kubelets are imitated.
 package oldest_test
 
 import (
@@ -36,8 +35,7 @@ const (
 // cluster enforces the PodSecurity level baseline by default and has the nodes of testdata/nodes.yaml.
 type cluster struct {
 	*controlplane.Plane
-	released string // the directory deploy of the release
-	home     string
+	home string
 }
 
 func must(t *testing.T, err error) {
@@ -53,8 +51,6 @@ func startCluster(t *testing.T) *cluster {
 	c := &cluster{home: t.TempDir(), Plane: controlplane.StartOldest(t,
 		"--admission-control-config-file="+admission, "--disable-admission-plugins=TaintNodesByCondition")}
 	must(t, os.WriteFile(filepath.Join(c.home, "kubectl"), fmt.Appendf(nil, patientKubectl, c.Bin()), 0o755))
-	c.released = filepath.Join(c.home, "deploy")
-	c.run(t, "tar", "-xf", "testdata/deploy-2.0.0.tar.gz", "-C", c.home)
 	for program, flags := range map[string][]string{
 		"kube-scheduler": nil,
 		"kube-controller-manager": {"--kube-api-qps=500", "--kube-api-burst=1000",

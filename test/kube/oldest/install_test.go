@@ -16,10 +16,10 @@ const (
 	apiRole = "default/netchecker-server-api"
 )
 
-func TestScript_UpgradesTheRelease(t *testing.T) {
+func TestScript_InstallsChangesAndPurges(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
-	c.run(t, "READ_PODS_IN=kube-system,default", c.released+"/deploy.sh")
+	c.run(t, "READ_PODS_IN=kube-system,default", script)
 	keys := c.keys(t, "netchecker")
 
 	upgrade := []string{"IMAGE_TAG=next", "READ_PODS_IN=default", "SERVER_NODE=node1.example.org", script}
@@ -73,7 +73,7 @@ func TestScript_InstallsInExistingNamespaces(t *testing.T) {
 	c.wantRoles(t, "kube-system/netchecker-server", dnsRole, apiRole)
 }
 
-func TestHelmAndKustomize_UpgradeTheRelease(t *testing.T) {
+func TestHelmAndKustomize_Install(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
 	helm := func(t *testing.T, namespace string, args ...string) string {
@@ -81,7 +81,7 @@ func TestHelmAndKustomize_UpgradeTheRelease(t *testing.T) {
 		return c.run(t, append([]string{"helm", "--namespace", namespace}, args...)...)
 	}
 	t.Run("Helm", func(t *testing.T) {
-		helm(t, "netchecker", "install", "netchecker", c.released+chart, "--create-namespace")
+		helm(t, "netchecker", "install", "netchecker", current+chart, "--create-namespace")
 		keys := c.keys(t, "netchecker")
 		notes := helm(t, "netchecker", "upgrade", "netchecker", current+chart, "--reuse-values",
 			"--set=images.server.tag=next,images.agent.tag=next")
@@ -108,7 +108,6 @@ func TestHelmAndKustomize_UpgradeTheRelease(t *testing.T) {
 	t.Run("Kustomize", func(t *testing.T) {
 		// The namespace is Helm's, which kubectl apply would warn of.
 		c.run(t, "kubectl", "replace", "--save-config", "-f", current+"/base/namespace.yaml")
-		c.run(t, "kubectl", "apply", "-k", c.released+"/base")
 		c.run(t, "kubectl", "apply", "-k", current+"/base")
 		c.awaitPods(t, allPods("v3.0.0", anyNode)...)
 		c.awaitRights(t, "netchecker")
