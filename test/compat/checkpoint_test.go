@@ -2,6 +2,7 @@ package compat
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -109,34 +110,48 @@ func (w *webhook) want(openings, closes int) (map[string]string, error) {
 	return events, nil
 }
 
-// record returns a checkpoint of a version with two open findings. The opening of one of them is undelivered, and so is
-// the close of a third.
+// record returns a checkpoint of a version with two open findings. One has reached a second node. The opening of the
+// other is undelivered, and so is the close of a third. All are of different kinds, or they would be one incident.
 func (s checkpointStore) record(t *testing.T, v version) string {
-	c, hook := newCluster(t, 6, secretFlag(t)), serveWebhook(t)
+	c, hook := newCluster(t, 12, secretFlag(t)), serveWebhook(t)
 	flags, read := s.open(t, "")
 	c.startServer(v, slices.Concat(flags, hook.flags)...)
 	c.startAgents(v, c.agents...)
 	c.await("all paths", func() error {
 		m, err := c.matrix()
-		if err == nil && len(m.Pairs) != 30 {
+		if err == nil && len(m.Pairs) != 12*11 {
 			err = fmt.Errorf("%d are ok", len(m.Pairs))
 		}
 		return err
 	})
-	for i, agent := range []*slot{c.agents[5], c.agents[2]} {
-		agent.kill()
-		c.await("an opening", func() error {
-			_, err := hook.want(i+1, 0)
+	awaitOpenings := func(n int) {
+		c.await(fmt.Sprint(n, " openings"), func() error {
+			_, err := hook.want(n, 0)
 			return err
 		})
 	}
+	c.agents[5].kill()
+	awaitOpenings(1)
+	c.agents[7].kill()
+	c.await("a finding of two nodes", func() error {
+		if _, body := c.get("/api/v1/findings"); !strings.Contains(body, `"nodes":["node3","node4"]`) {
+			return errors.New(body)
+		}
+		return nil
+	})
+	c.agents[2].kill()
+	awaitOpenings(2)
 	hook.isDown.Store(true)
 	c.startAgents(v, c.agents[2])
 	c.awaitFindings(1)
-	c.agents[0].kill()
+	c.agents[8].kill()
+	c.agents[9].kill()
 	c.awaitFindings(2)
 	time.Sleep(3 * time.Second) // a new finding reaches the outbox only after its checkpoint
 	c.stopServer()
+	for _, agent := range c.agents {
+		agent.kill()
+	}
 	return read()
 }
 

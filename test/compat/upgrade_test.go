@@ -3,7 +3,9 @@
 package compat
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -62,7 +64,8 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 		u.awaitHealthy("the repair")
 		u.wantFindingsEver(id)
 	})
-	// After a 400 or an unsigned answer, an agent of the last release posts no update until it is asked for one.
+	// After a 400 or an unsigned answer, an agent of the last release posts whole rows until it is asked for an
+	// update.
 	for _, status := range []int{http.StatusBadRequest, http.StatusOK} {
 		t.Run(fmt.Sprint("after a proxy's ", status), func(t *testing.T) {
 			u := newUpgrade(t)
@@ -70,8 +73,9 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 			proxy := u.interpose()
 			start(u)
 			u.stopServer()
-			proxy.answerEachAgent(status)
-			u.await("an update of each agent", func() error { return proxy.hasAnswered(len(u.agents)) })
+			proxy.answerWith(status)
+			u.await("a whole row of each agent", func() error { return proxy.wantWholeRows(len(u.agents)) })
+			proxy.answerWith(0)
 			u.startServer(next, u.serverFlags...)
 			u.awaitHealthy("the new server")
 			u.wantFindingsEver()
@@ -107,18 +111,19 @@ func (u *upgrade) wantFindingsEver(want ...string) {
 
 // proxy stands between the agents and the server.
 type proxy struct {
-	mu       sync.Mutex // guards the following
-	status   int
-	answered map[string]bool
+	mu     sync.Mutex // guards the following
+	status int
+	// wholeRows has the paths to which one was posted.
+	wholeRows map[string]bool
 }
 
 // interpose makes the agents that start later post through a proxy.
 func (c *cluster) interpose() *proxy {
-	p := &proxy{answered: map[string]bool{}}
+	p := &proxy{wholeRows: map[string]bool{}}
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.endpoint()})
 	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if status := p.statusFor(r.URL.Path); status != 0 {
+		if status := p.statusFor(r); status != 0 {
 			http.Error(w, "{}", status)
 			return
 		}
@@ -129,29 +134,31 @@ func (c *cluster) interpose() *proxy {
 	return p
 }
 
-// answerEachAgent makes the proxy answer the next update of each agent itself.
-func (p *proxy) answerEachAgent(status int) {
+// answerWith makes the proxy answer updates itself, or with 0 forward them.
+func (p *proxy) answerWith(status int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.status = status
 }
 
 // statusFor returns 0 for a request that goes to the server.
-func (p *proxy) statusFor(path string) int {
+func (p *proxy) statusFor(r *http.Request) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.status == 0 || !strings.HasSuffix(path, "/row") || p.answered[path] {
+	if p.status == 0 || !strings.HasSuffix(r.URL.Path, "/row") {
 		return 0
 	}
-	p.answered[path] = true
+	if body, err := io.ReadAll(r.Body); err == nil && bytes.HasPrefix(body, []byte("NCR\x01")) {
+		p.wholeRows[r.URL.Path] = true
+	}
 	return p.status
 }
 
-func (p *proxy) hasAnswered(agents int) error {
+func (p *proxy) wantWholeRows(agents int) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.answered) < agents {
-		return fmt.Errorf("the proxy has answered only %v", p.answered)
+	if len(p.wholeRows) < agents {
+		return fmt.Errorf("only %v", p.wholeRows)
 	}
 	return nil
 }
