@@ -80,7 +80,10 @@ type webhook struct {
 	events map[string]string
 }
 
-func serveWebhook(t *testing.T) *webhook {
+// serveWebhook is the proxy of the cluster's server. A checkpoint's deliveries hold only for the same URL, which
+// therefore cannot have the port of a test.
+func (c *cluster) serveWebhook() *webhook {
+	t := c.t
 	hook := &webhook{events: map[string]string{}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -93,7 +96,9 @@ func serveWebhook(t *testing.T) *webhook {
 		hook.events[r.Header.Get("webhook-id")] = string(body)
 	}))
 	t.Cleanup(server.Close)
-	hook.flags = []string{"-webhook-url", server.URL, fileFlag(t, "-webhook-secret-file", "the secret of a webhook")}
+	c.server.env = []string{"HTTP_PROXY=" + server.URL}
+	hook.flags = []string{"-webhook-url", "http://webhook.invalid/events",
+		fileFlag(t, "-webhook-secret-file", "the secret of a webhook")}
 	return hook
 }
 
@@ -113,7 +118,8 @@ func (w *webhook) want(openings, closes int) (map[string]string, error) {
 // record returns a checkpoint of a version with two open findings. One has reached a second node. The opening of the
 // other is undelivered, and so is the close of a third. All are of different kinds, or they would be one incident.
 func (s checkpointStore) record(t *testing.T, v version) string {
-	c, hook := newCluster(t, 12, secretFlag(t)), serveWebhook(t)
+	c := newCluster(t, 12, secretFlag(t))
+	hook := c.serveWebhook()
 	flags, read := s.open(t, "")
 	c.startServer(v, slices.Concat(flags, hook.flags)...)
 	c.startAgents(v, c.agents...)
@@ -160,7 +166,8 @@ var datedValues = regexp.MustCompile(`\.(summary|detail|generated_at) = `)
 
 // answers returns what a server without agents says of a checkpoint's findings, and the events that it delivers.
 func (s checkpointStore) answers(t *testing.T, v version, content string) lines {
-	c, hook := newCluster(t, 0), serveWebhook(t)
+	c := newCluster(t, 0)
+	hook := c.serveWebhook()
 	flags, _ := s.open(t, content)
 	c.startServer(v, slices.Concat(flags, hook.flags, []string{"-gossip-port=0"})...)
 	var documents map[string]string

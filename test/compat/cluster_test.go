@@ -39,6 +39,7 @@ func freePort(t *testing.T) string {
 // slot is where a server or an agent runs, in one version after another.
 type slot struct {
 	node, network, ip, port, gossipPort string
+	env                                 []string
 
 	starts int
 	pod    string
@@ -99,7 +100,8 @@ func (c *cluster) start(s *slot, v version, program string, args ...string) {
 	if len(c.agents) > 0 {
 		seeds += "," + c.agents[0].ip + ":" + c.agents[0].gossipPort
 	}
-	cmd := v.command(c.t.Context(), []string{"MY_NODE_NAME=" + s.node, "MY_POD_NAME=" + s.pod, "MY_POD_IP=" + s.ip},
+	env := append([]string{"MY_NODE_NAME=" + s.node, "MY_POD_NAME=" + s.pod, "MY_POD_IP=" + s.ip}, s.env...)
+	cmd := v.command(c.t.Context(), env,
 		program, slices.Concat([]string{"-join", seeds, "-gossip-port", s.gossipPort}, c.flags, args)...)
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	check(c.t, cmd.Start())
