@@ -50,7 +50,7 @@ func withAbsentNodes(t *testing.T, change func(*api.Config)) *face {
 				r.Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.Failing}}
 			}
 		})
-		if err := f.matrix.Put(row, "", f.clock()); err != nil {
+		if err := row.Send(f.matrix, f.clock()); err != nil {
 			t.Fatal(err)
 		}
 	}

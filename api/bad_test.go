@@ -178,12 +178,12 @@ func TestBadRowsAreRefusedWithTheReason(t *testing.T) {
 		words      []string
 	}{
 		{"a table not seen", rowPath(a), c.encode(c.row(a, nil), false), 409, []string{"unknown destination table"}},
-		{"empty", rowPath(a), nil, 400, []string{"not a row"}},
-		{"JSON", rowPath(a), []byte(`{"row":1}`), 400, []string{"not a row"}},
+		{"empty", rowPath(a), nil, 400, []string{"want it to begin with NCR"}},
+		{"JSON", rowPath(a), []byte(`{"row":1}`), 400, []string{"want it to begin with NCR"}},
 		{"of the next version", rowPath(a), append([]byte("NCR\x03"), whole[4:]...), 400,
-			[]string{"version 3: want 1"}},
-		{"truncated", rowPath(a), whole[:len(whole)-5], 400, []string{"row"}},
-		{"a flipped bit", rowPath(a), flip(whole, len(whole)/2), 400, []string{"row"}},
+			[]string{"version 2"}},
+		{"truncated", rowPath(a), whole[:len(whole)-5], 400, []string{"update"}},
+		{"a flipped bit", rowPath(a), flip(whole, len(whole)/2), 400, []string{"update"}},
 		{"another agent's name", rowPath(c.agents[1]), whole, 400,
 			[]string{`row of "agent-pod-1" posted as "agent-host-1"`}},
 		{"of a server", rowPath(a), c.encode(c.row(server, nil), true), 400, []string{"not an agent"}},

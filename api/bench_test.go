@@ -1,8 +1,6 @@
 package api_test
 
 import (
-	"bytes"
-	"fmt"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -19,7 +17,6 @@ import (
 	"netchecker/api/show"
 	"netchecker/api/store"
 	"netchecker/api/trust"
-	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -46,7 +43,7 @@ func benchServer(b *testing.B, nodes, badOneIn int) (*api.Server, *mesh.Matrix, 
 			}
 			return good()
 		})
-		if err := m.Put(row, "", epoch); err != nil {
+		if err := row.Send(m, epoch); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -125,19 +122,19 @@ func BenchmarkFailingQuery(b *testing.B) {
 	rows.Go(func() {
 		tick := time.NewTicker(7500 * time.Microsecond) // 2,000 agents, a row every 15 s
 		defer tick.Stop()
-		tables := &mesh.Tables{}
+		indexes := &mesh.Indexes{}
 		body := c.encode(c.row(c.agents[0], nil), true)
 		for {
 			select {
 			case <-stop:
 				return
 			case <-tick.C:
-				row, err := c.codec.Decode(body, tables)
+				u, err := c.codec.DecodeUpdate(body, indexes)
 				if err != nil {
 					b.Error(err)
 					return
 				}
-				_ = m.Put(row, "", epoch) // refused as taken before, after all the work
+				_, _ = m.Apply(u, "", epoch) // refused as taken before, after all the work
 			}
 		}
 	})
@@ -159,37 +156,6 @@ func BenchmarkFailingQuery(b *testing.B) {
 	b.ReportMetric(float64(took[len(took)/2].Microseconds()), "p50-µs")
 	b.ReportMetric(float64(took[len(took)*99/100].Microseconds()), "p99-µs")
 	b.ReportMetric(float64(size)/1e6, "MB")
-}
-
-// BenchmarkSignedRow100 takes in signed rows of 100 nodes through the handler.
-func BenchmarkSignedRow100(b *testing.B) {
-	c := newCluster(b, 100)
-	keys := wire.NewKeys(secret)
-	s, err := api.New(api.Config{Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys,
-		SignsOld: func(string, uint64) bool { return true },
-		Log:      slog.New(slog.DiscardHandler)})
-	if err != nil {
-		b.Fatal(err)
-	}
-	h := s.Handler()
-	a := c.agents[0]
-	row := c.row(a, nil)
-	i := 0
-	for b.Loop() {
-		row.Sequence++
-		b.StopTimer()
-		body := c.encode(row, i == 0)
-		sig := keys.Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
-		r := httptest.NewRequest("POST", rowPath(a), bytes.NewReader(body))
-		r.Header.Set(wire.SignatureHeader, sig)
-		w := &discard{header: http.Header{}}
-		i++
-		b.StartTimer()
-		h.ServeHTTP(w, r)
-	}
-	if got := s.Rows().Accepted; got != uint64(i) {
-		b.Fatal(fmt.Sprint(got, " of ", i, " rows taken"))
-	}
 }
 
 // BenchmarkOverview1000 draws the overview of 1,000 nodes, of whose 4 million paths one in a thousand
@@ -223,7 +189,7 @@ func BenchmarkOverviewAtTheStart1000(b *testing.B) {
 		return good()
 	}
 	for _, a := range c.agents {
-		if err := m.Put(c.row(a, half, func(r *mesh.Row) { r.Turn = 8 * time.Second }), "", epoch); err != nil {
+		if err := c.row(a, half, func(r *mesh.Row) { r.Turn = 8 * time.Second }).Send(m, epoch); err != nil {
 			b.Fatal(err)
 		}
 	}

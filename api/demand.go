@@ -48,10 +48,7 @@ func (d *demand) holdsBack(m *wire.Message, agents int, accepting *mesh.View, no
 	}
 	row := m.Row
 	accepted := countAccepted(accepting, row.Source.Key)
-	bad, many := troubleOf(m, max(agents-accepted, 0))
-	if m.Update != nil {
-		bad = max(bad-accepted, 0)
-	}
+	bad, many := max(m.Update.Troubled-accepted, 0), max(agents-accepted, 0)/suspectShare
 	switch {
 	case row.Evidence != nil && row.EvidenceAge == 0, bad == 0 && !hasFailingService(row, accepting):
 		return true // it just told, or has nothing to tell of
@@ -85,13 +82,4 @@ func countAccepted(accepting *mesh.View, agent mesh.Key) (n int) {
 		}
 	}
 	return n
-}
-
-// troubleOf returns how many paths of an agent are in trouble, and from how many on it is a suspect.
-func troubleOf(m *wire.Message, agents int) (bad, many int) {
-	if m.Update != nil {
-		return m.Update.Troubled, agents / suspectShare
-	}
-	table := m.Row.Table
-	return max(len(m.Row.Details), len(m.Row.HeardDetails)), min(table.Len()/suspectShare, table.MaxDetails())
 }

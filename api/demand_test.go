@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/support/model"
 )
 
 // bigMesh is a server of a mesh in which agents are held back. It wants to hear of some that have few bad paths, but
@@ -24,9 +25,13 @@ func bigMesh(t *testing.T) (*face, *cluster) {
 }
 
 // isHeld posts a row and reports whether its agent is to keep to itself what it reads.
-func isHeld(t *testing.T, f *face, c *cluster, a mesh.Agent, say verdict, change ...func(*mesh.Row)) bool {
+func isHeld(t *testing.T, f *face, c *cluster, a mesh.Agent, say verdict, changes ...func(*model.Row)) bool {
 	t.Helper()
-	_, body := f.post(rowPath(a), string(c.encode(c.row(a, say, change...), true)))
+	row := c.row(a, say)
+	for _, change := range changes {
+		change(row)
+	}
+	_, body := f.post(rowPath(a), string(c.encode(row, true)))
 	return answerOf(t, body).HoldEvidence
 }
 
@@ -62,20 +67,20 @@ func TestAnAgentWithoutBadPathsMayHaveMuchToTell(t *testing.T) {
 	f.setRoster(c.registry.Roster())
 	for _, x := range []struct {
 		name   string
-		change func(*mesh.Row)
+		change func(*model.Row)
 		isHeld bool
 	}{
-		{"nothing is wrong", func(*mesh.Row) {}, true},
-		{"it hears no new connections", func(r *mesh.Row) {
+		{"nothing is wrong", func(*model.Row) {}, true},
+		{"it hears no new connections", func(r *model.Row) {
 			r.SetHeard(20,
 				&probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardSilent}})
 		}, false},
-		{"it reaches no DNS", func(r *mesh.Row) {
+		{"it reaches no DNS", func(r *model.Row) {
 			r.Services = []probe.Service{
 				{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.Failing, Code: probe.CodeTimeout},
 			}
 		}, false},
-		{"a service is off", func(r *mesh.Row) {
+		{"a service is off", func(r *model.Row) {
 			r.Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, Code: probe.CodeOff}}
 		}, true},
 	} {
@@ -90,7 +95,7 @@ func TestAnAgentIsAskedAgainAfterAnOldReading(t *testing.T) {
 	f, c := serve(t, nil), newCluster(t, 201)
 	f.setRoster(c.registry.Roster())
 	for _, age := range []time.Duration{0, 20 * time.Second} {
-		isHeld := isHeld(t, f, c, c.agents[0], deadNode(7), func(r *mesh.Row) {
+		isHeld := isHeld(t, f, c, c.agents[0], deadNode(7), func(r *model.Row) {
 			r.Evidence, r.EvidenceAge = evidence.Pack(&evidence.Snapshot{}), age
 		})
 		if isHeld != (age == 0) {
@@ -114,7 +119,7 @@ func TestAnAgentThatMeasuresIsNotHeldBack(t *testing.T) {
 	if isHeld(t, f, c, from, nil) {
 		t.Error("the agent is to keep the result to itself")
 	}
-	result := func(r *mesh.Row) {
+	result := func(r *model.Row) {
 		r.Evidence = evidence.Pack(&evidence.Snapshot{
 			At: epoch, Throughput: &probe.Throughput{ID: o.ID, Err: "refused"},
 		})

@@ -142,7 +142,7 @@ func TestAProvenNameHoldsForNodeNetworkAndAddress(t *testing.T) {
 		said + `,"nodename":"node2"}`, said + `,"nodename":"node1","network":"host"}`, said + `}`,
 	} {
 		status, text = f.post("/api/v1/agents/"+a.Name, report, wire.SignatureHeader,
-			key.header(wire.ForReport, a.Boot, 1, []byte(report)))
+			key.header(f, wire.ForReport, a.Boot, 1, []byte(report)))
 		wantError(t, status, text, 403, "its key is of node1/pod")
 	}
 	if status, text := key.post(f, c, c.row(a, nil)); status != 200 {
@@ -165,7 +165,7 @@ func TestASharedSecretProvesNoIdentity(t *testing.T) {
 	a := c.agents[0]
 	row := c.row(a, nil)
 	body := c.encode(row, true)
-	s := wire.NewKeys(secret).Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body)
+	s := wire.NewKeys(secret).SignFor(f.server.Session(), wire.ForRow, a.Name, a.Boot, row.Sequence, body)
 	s.Agent, s.UID = a.Key, "uid"
 	if status, text := f.post(rowPath(a), string(body), wire.SignatureHeader, s.String()); status != 200 {
 		t.Fatalf("%d %s", status, text)
@@ -174,7 +174,7 @@ func TestASharedSecretProvesNoIdentity(t *testing.T) {
 	second.IPv4 = netip.MustParseAddr("10.9.9.9")
 	row = c.row(second, nil)
 	body = c.encode(row, true)
-	s = wire.NewKeys(secret).Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body)
+	s = wire.NewKeys(secret).SignFor(f.server.Session(), wire.ForRow, a.Name, a.Boot, row.Sequence, body)
 	s.Agent, s.UID = a.Key, "uid"
 	status, text := f.post(rowPath(a), string(body), wire.SignatureHeader, s.String())
 	wantError(t, status, text, 403, "address conflict")

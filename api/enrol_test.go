@@ -12,6 +12,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	"netchecker/test/support/model"
 	"netchecker/test/support/tokens"
 )
 
@@ -114,16 +115,16 @@ func enrol(f *face, a mesh.Agent) granted {
 }
 
 // header signs as the agent does.
-func (g granted) header(p wire.Purpose, boot, sequence uint64, body []byte) string {
-	s := g.keys.Sign(p, g.id.Name, boot, sequence, body)
+func (g granted) header(f *face, p wire.Purpose, boot, sequence uint64, body []byte) string {
+	s := g.keys.SignFor(f.server.Session(), p, g.id.Name, boot, sequence, body)
 	s.Agent, s.UID = g.id.Agent, g.id.UID
 	return s.String()
 }
 
-func (g granted) post(f *face, c *cluster, row *mesh.Row) (int, string) {
+func (g granted) post(f *face, c *cluster, row *model.Row) (int, string) {
 	body := c.encode(row, true)
 	return f.post(rowPath(row.Source), string(body), wire.SignatureHeader,
-		g.header(wire.ForRow, row.Source.Boot, row.Sequence, body))
+		g.header(f, wire.ForRow, row.Source.Boot, row.Sequence, body))
 }
 
 func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) {
@@ -142,7 +143,7 @@ func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) 
 	}
 	body := []byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1","network":"pod"}`)
 	if status, text := restarted.post("/api/v1/agents/"+a.Name, string(body), wire.SignatureHeader,
-		key.header(wire.ForReport, a.Boot, 1, body)); status != 200 {
+		key.header(restarted, wire.ForReport, a.Boot, 1, body)); status != 200 {
 		t.Errorf("report: %d %s", status, text)
 	}
 	if rec, _ := restarted.store.Get(t.Context(), a.Name); rec == nil || !rec.Authenticated {

@@ -2,12 +2,14 @@ package api
 
 import (
 	"context"
+	"net/http"
 	"net/netip"
 	"time"
 
 	"golang.org/x/time/rate"
 
 	"netchecker/api/guard"
+	"netchecker/api/wire"
 )
 
 // SetBodyTime shortens how long a body may take.
@@ -52,3 +54,11 @@ const MaxPasts = maxPasts
 
 // TellNoMore has as many agents been told of as a second allows, for good.
 func (s *Server) TellNoMore() { s.news.pace = rate.NewLimiter(0, 0) }
+
+// Session returns the session that agents must sign for.
+func (s *Server) Session() wire.Session {
+	header := http.Header{}
+	s.gate.Sign(&wire.Message{}, nil, header, 0, nil)
+	session, _ := wire.ParseSession(header.Get(wire.SessionHeader)) // there is none without keys
+	return session
+}

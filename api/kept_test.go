@@ -52,14 +52,14 @@ func TestACopyOfAReportWaitsForTheDiskToo(t *testing.T) {
 		kept := &slow{store.NewMemory(), make(chan error)}
 		s, err := api.New(api.Config{
 			Store: kept, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: wire.NewKeys(secret),
-			SignsOld: func(string, uint64) bool { return true }, Log: slog.New(slog.DiscardHandler),
+			Log: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		h := s.Handler()
 		body := oldReport("a", "n1", 60)
-		signature := wire.NewKeys(secret).Sign(wire.ForReport, "a", 7, 1, []byte(body)).String()
+		signature := wire.NewKeys(secret).SignFor(s.Session(), wire.ForReport, "a", 7, 1, []byte(body)).String()
 		answered := make(chan int, 2)
 		for range 2 {
 			go func() {

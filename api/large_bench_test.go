@@ -63,7 +63,7 @@ func BenchmarkReaders5000(b *testing.B) {
 			row.Services = append(row.Services, probe.Service{Name: fmt.Sprint("s", i), Kind: "tcp", State: probe.OK})
 		}
 		for _, row.Source = range c.agents {
-			if err := m.Put(row, "", epoch); err != nil {
+			if err := row.Send(m, epoch); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"netchecker/probe"
 	"netchecker/test/support/leak"
 	"netchecker/test/support/locked"
+	"netchecker/test/support/model"
 	"netchecker/test/support/overlap"
 )
 
@@ -53,8 +54,7 @@ func serve(t testing.TB, change func(*api.Config)) *face {
 	t.Helper()
 	f := &face{t: t, matrix: mesh.NewMatrix(), store: store.NewMemory(), log: &locked.Buffer{}, now: epoch}
 	cfg := api.Config{Store: f.store, Matrix: f.matrix, Auth: trust.AuthNone, Now: f.clock, Version: "test",
-		SignsOld: func(string, uint64) bool { return true },
-		Log:      slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Log: slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Roster: func() *mesh.Roster {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -181,9 +181,9 @@ func newCluster(t testing.TB, nodes int) *cluster {
 
 type verdict func(to mesh.Key) [probe.Kinds]probe.Status
 
-func (c *cluster) row(a mesh.Agent, say verdict, change ...func(*mesh.Row)) *mesh.Row {
+func (c *cluster) row(a mesh.Agent, say verdict, change ...func(*mesh.Row)) *model.Row {
 	c.sequence++
-	r := mesh.NewRow(a, c.table)
+	r := model.NewRow(a, c.table)
 	r.Sequence, r.Interval = c.sequence, time.Second
 	for i := range c.table.Len() {
 		if d := c.table.Dest(i); d.Key != a.Key {
@@ -197,9 +197,8 @@ func (c *cluster) row(a mesh.Agent, say verdict, change ...func(*mesh.Row)) *mes
 		}
 	}
 	for _, f := range change {
-		f(r)
+		f(&r.Row)
 	}
-	r.Seal()
 	return r
 }
 
@@ -218,8 +217,13 @@ func lost(age time.Duration) (s [probe.Kinds]probe.Status) {
 	return s
 }
 
-func (c *cluster) encode(row *mesh.Row, withTable bool) []byte {
-	return c.codec.Encode(nil, row, withTable)
+// encode returns the full update of a row. Unless it has the destinations' IDs, it needs the index of the roster.
+func (c *cluster) encode(row *model.Row, withIDs bool) []byte {
+	var index *mesh.Index
+	if !withIDs {
+		index = mesh.IndexOf(c.registry.Roster())
+	}
+	return c.codec.EncodeUpdate(nil, row.Update(), index)
 }
 
 // rowPath is where a row of the agent goes.

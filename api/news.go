@@ -189,19 +189,16 @@ func (n *newsLog) pick(items []*newsItem, isKnown func(*newsItem) bool) (out []*
 }
 
 // tell adds items to an answer. Nothing that it reads of them ever changes.
-func tell(out *wire.RosterChanges, items []*newsItem, isPacked bool) {
-	out.Agents, out.Gone = []wire.RosterAgent{}, []string{}
-	if isPacked && len(items) > 0 {
+func tell(out *wire.RosterChanges, items []*newsItem) {
+	out.Gone = []string{}
+	if len(items) > 0 {
 		out.Packed = make([]byte, 0, len(items)*(len(items[0].packed)+16))
 	}
 	for _, item := range items {
-		switch {
-		case item.key.kind == newsGone:
+		if item.key.kind == newsGone {
 			out.Gone = append(out.Gone, item.key.name)
-		case isPacked:
+		} else {
 			out.Packed = append(out.Packed, item.packed...)
-		default:
-			out.Agents = append(out.Agents, wire.RosterAgentOf(item.agent))
 		}
 	}
 }
@@ -303,7 +300,7 @@ const (
 	maxGone = 5000
 )
 
-// answer makes the answer to the row or update in a message, whose agent has the version have.
+// answer makes the answer to the update in a message, whose agent has the version have.
 func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAnswer {
 	r := s.cfg.Roster()
 	row := m.Row
@@ -319,7 +316,7 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 		out.NodePort = s.news.nodePort
 	}
 	s.news.mu.Unlock()
-	tell(&out.Roster, items, m.Update != nil) // not under the lock, since it allocates much
+	tell(&out.Roster, items) // not under the lock, since it allocates much
 	if zone != "" && zone != row.Source.Zone {
 		out.Zones = map[string]string{row.Source.Node: zone}
 	}

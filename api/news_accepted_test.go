@@ -9,6 +9,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 // announcer is a server whose first nodes leave.
@@ -86,16 +87,15 @@ func TestDemand_IgnoresPathsToAbsentNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := mesh.NewRow(self, table)
+	row := model.NewRow(self, table)
 	row.Sequence, row.Interval = 1, time.Second
 	for column := range mesh.Networks { // the agents of node0
 		row.Set(column, &[probe.Kinds]probe.Status{probe.UDP: {State: probe.Failing}})
 	}
-	row.Seal()
-	if err := a.matrix.Put(row, "", a.started); err != nil {
+	if err := row.Send(a.matrix, a.started); err != nil {
 		t.Fatal(err)
 	}
-	m, d := &wire.Message{Name: self.Name, Row: row, Update: &mesh.Update{Troubled: mesh.Networks}}, newDemand()
+	m, d := &wire.Message{Name: self.Name, Row: &row.Row, Update: &mesh.Update{Troubled: mesh.Networks}}, newDemand()
 	for absent, want := range []bool{false, true} {
 		a.answerAt(0, absent)
 		if got := d.holdsBack(m, view.Len(), a.matrix.View(a.started), a.started); got != want {

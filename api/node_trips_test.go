@@ -25,7 +25,7 @@ func TestNodeTrips_FailOnlyIfMostPeersFail(t *testing.T) {
 				}
 				return s
 			})
-			if err := f.matrix.Put(row, "", f.clock()); err != nil {
+			if err := row.Send(f.matrix, f.clock()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -26,7 +26,7 @@ func TestDrawFrame_CoarsensOnlyRowsWithTooManyRuns(t *testing.T) {
 			return s
 		})
 		row.Interval = time.Minute
-		if err := m.Put(row, "", epoch); err != nil {
+		if err := row.Send(m, epoch); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -133,14 +133,12 @@ func TestTheOverviewOfAChangingMesh(t *testing.T) {
 				return lost(time.Second)
 			}
 			return good()
-		}, func(r *mesh.Row) {
-			r.Leaving = a.Key == mesh.Key{Node: "node4", Network: mesh.Pod}
-			i, ok := r.Table.Find(mesh.Dest{Key: c.agents[1].Key, Family: mesh.IPv6})
-			if ok && a.Key == c.agents[0].Key {
-				s := lost(time.Second)
-				r.Set(i, &s)
-			}
 		})
+		row.Leaving = a.Key == mesh.Key{Node: "node4", Network: mesh.Pod}
+		i, ok := row.Table.Find(mesh.Dest{Key: c.agents[1].Key, Family: mesh.IPv6})
+		if ok && a.Key == c.agents[0].Key {
+			row.Set(i, new(lost(time.Second)))
+		}
 		if status, body := f.post(rowPath(a), string(c.encode(row, true))); status != 200 {
 			t.Fatal(status, body)
 		}

@@ -25,13 +25,12 @@ func dualStack(t *testing.T) *face {
 	}
 	f.setRoster(c.registry.Roster())
 	for _, a := range c.agents {
-		row := c.row(a, nil, func(r *mesh.Row) {
-			at, _ := r.Table.Find(mesh.Dest{Key: mesh.Key{Node: "node2", Network: mesh.Host}, Family: mesh.IPv6})
-			if s := lost(time.Second); a.Name == "agent-host-1" {
-				r.Set(at, &s)
-			}
-		})
-		if err := f.matrix.Put(row, "", f.clock()); err != nil {
+		row := c.row(a, nil)
+		at, _ := row.Table.Find(mesh.Dest{Key: mesh.Key{Node: "node2", Network: mesh.Host}, Family: mesh.IPv6})
+		if s := lost(time.Second); a.Name == "agent-host-1" {
+			row.Set(at, &s)
+		}
+		if err := row.Send(f.matrix, f.clock()); err != nil {
 			t.Fatal(err)
 		}
 	}

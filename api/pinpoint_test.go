@@ -45,7 +45,7 @@ func (f *face) putRows(c *cluster, say func(from, to mesh.Key) [probe.Kinds]prob
 	c.sequence += 1000
 	for _, a := range c.agents {
 		row := c.row(a, func(to mesh.Key) [probe.Kinds]probe.Status { return say(a.Key, to) }, change...)
-		if err := f.matrix.Put(row, "", f.clock()); err != nil {
+		if err := row.Send(f.matrix, f.clock()); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -177,7 +177,7 @@ func largeFace(t *testing.T, nodes int, change func(*api.Config)) *face {
 	f.setRoster(registry.Roster())
 	row := c.row(testAgent(-1, mesh.Pod), nil)
 	for _, row.Source = range c.agents {
-		if err := f.matrix.Put(row, "", epoch); err != nil {
+		if err := row.Send(f.matrix, epoch); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -2,7 +2,9 @@ package api_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 	"netchecker/test/support/sweep"
 )
 
@@ -30,9 +33,9 @@ func serveSecret(t testing.TB, secrets ...[]byte) *face {
 }
 
 // postSigned posts a row as its agent does.
-func postSigned(f *face, c *cluster, keys *wire.Keys, row *mesh.Row, headers ...string) (int, string) {
+func postSigned(f *face, c *cluster, keys *wire.Keys, row *model.Row, headers ...string) (int, string) {
 	body := c.encode(row, true)
-	s := keys.Sign(wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body)
+	s := keys.SignFor(f.server.Session(), wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body)
 	return f.post(rowPath(row.Source), string(body), append(headers, wire.SignatureHeader, s.String())...)
 }
 
@@ -41,18 +44,18 @@ func TestSignedRowsAreTakenOnce(t *testing.T) {
 	a := c.agents[0]
 	row := c.row(a, nil)
 	body := c.encode(row, false)
-	header := keys.Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
+	header := keys.SignFor(f.server.Session(), wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
 	status, answer := f.post(rowPath(a), string(body), wire.SignatureHeader, header)
 	wantError(t, status, answer, 409, "unknown destination table")
 	if status, answer := postSigned(f, c, keys, row); status != 200 {
-		t.Fatalf("the same number with the table: %d %s", status, answer)
+		t.Fatalf("the same number without the index: %d %s", status, answer)
 	}
 	if status, answer := postSigned(f, c, keys, row); status != 200 {
 		t.Errorf("the very same message again, as a hedged one: %d %s", status, answer)
 	}
-	header = keys.Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
+	header = keys.SignFor(f.server.Session(), wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
 	if status, answer := f.post(rowPath(a), string(body), wire.SignatureHeader, header); status != 200 {
-		t.Errorf("the same row without its table, as to a second address of the server: %d %s", status, answer)
+		t.Errorf("the same update with an index, as to a second address of the server: %d %s", status, answer)
 	}
 	if in := f.server.Rows(); in.Accepted != 1 {
 		t.Errorf("taken %d times", in.Accepted)
@@ -62,6 +65,31 @@ func TestSignedRowsAreTakenOnce(t *testing.T) {
 	status, answer = postSigned(f, c, keys, row)
 	wantError(t, status, answer, 403, "was accepted before")
 	if in := f.server.Rows(); in.Accepted != 2 || in.Refused[wire.Replayed] != 1 {
+		t.Errorf("counted %+v", in)
+	}
+}
+
+// An agent of the last release that has met a proxy's 400 signs without a session, and then posts whole rows.
+func TestPostRow_LeadsAnAgentOfTheLastReleaseBackToUpdates(t *testing.T) {
+	f, c, keys := serveSecret(t, secret), newCluster(t, 2), wire.NewKeys(secret)
+	a, body := c.agents[0], []byte("NCR\x01 a whole row")
+	signature := keys.Sign(wire.ForRow, a.Name, a.Boot, 1, body).String()
+	status, text, header := f.do(http.MethodPost, rowPath(a), body, wire.SignatureHeader, signature)
+	session, err := wire.ParseSession(header.Get(wire.SessionHeader))
+	if status != http.StatusForbidden || err != nil {
+		t.Fatalf("without a session: %d %s, %v", status, text, err)
+	}
+
+	signature = keys.SignFor(session, wire.ForRow, a.Name, a.Boot, 1, body).String()
+	status, text, header = f.do(http.MethodPost, rowPath(a)+"?roster=7", body, wire.SignatureHeader, signature)
+	reply := wire.Reply{To: signature, Status: status, Session: session.String(), Body: []byte(text)}
+	if status != http.StatusOK || !keys.VerifyReply(a.Name, &reply, header.Get(wire.AnswerHeader)) {
+		t.Fatalf("a whole row: %d %s, want a signed 200", status, text)
+	}
+	if answer := answerOf(t, text); !answer.Ack.Full || answer.Roster.Version != 7 {
+		t.Errorf("%s: want a request for a full update, and the agent's version of the roster", text)
+	}
+	if in := f.server.Rows(); in.Accepted != 0 || in.Refused[wire.OldVersion] != 2 || f.server.View().Len() != 0 {
 		t.Errorf("counted %+v", in)
 	}
 }
@@ -79,10 +107,10 @@ func TestRunsSupersedeEachOther(t *testing.T) {
 	status, body := postSigned(f, c, keys, c.row(first, nil))
 	wantError(t, status, body, 403, "a later one replaced")
 	status, body = postSigned(f, c, keys, c.row(third, nil))
-	wantError(t, status, body, 403, "earlier run than the one that reports")
-	f.pass(10 * time.Second)
+	wantError(t, status, body, 409, "earlier run than the one that reports")
+	third.Boot = second.Boot + 1
 	if status, body := postSigned(f, c, keys, c.row(third, nil)); status != 200 {
-		t.Errorf("a restart with the clock set back, once the other run is silent: %d %s", status, body)
+		t.Errorf("a restart with the clock set back, and a raised boot: %d %s", status, body)
 	}
 	status, body = postSigned(f, c, keys, c.row(second, nil))
 	wantError(t, status, body, 403, "a later one replaced")
@@ -94,7 +122,7 @@ func TestSignaturesThatAreNotRightAreRefused(t *testing.T) {
 	row := c.row(a, nil)
 	body := string(c.encode(row, true))
 	sign := func(k *wire.Keys, p wire.Purpose, name string, boot, seq uint64) string {
-		return k.Sign(p, name, boot, seq, []byte(body)).String()
+		return k.SignFor(f.server.Session(), p, name, boot, seq, []byte(body)).String()
 	}
 	for _, x := range []struct {
 		name, header string
@@ -103,14 +131,15 @@ func TestSignaturesThatAreNotRightAreRefused(t *testing.T) {
 	}{
 		{"none", "", 401, []string{"no Netchecker-Signature header"}},
 		{"garbage", "v1 x y z", 401, []string{"signature"}},
-		{"another version", strings.Replace(sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence), "v1", "v2", 1), 401,
-			[]string{"v1"}},
+		{"another version", strings.Replace(sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence), "v2", "v3", 1), 401,
+			[]string{"v2"}},
+		{"no session", keys.Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, []byte(body)).String(), 403,
+			[]string{"want a v2 signature"}},
 		{"another secret", sign(wire.NewKeys(otherSecret), wire.ForRow, a.Name, a.Boot, row.Sequence), 403,
 			[]string{"wrong signature"}},
 		{"another purpose", sign(keys, wire.ForReport, a.Name, a.Boot, row.Sequence), 403, []string{"wrong signature"}},
 		{"another name", sign(keys, wire.ForRow, "agent-pod-2", a.Boot, row.Sequence), 403,
 			[]string{"wrong signature"}},
-		{"another boot", sign(keys, wire.ForRow, a.Name, a.Boot+1, row.Sequence), 400, []string{"signed as"}},
 		{"another number", sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence+1), 400, []string{"signed as"}},
 	} {
 		headers := []string{}
@@ -170,7 +199,7 @@ func TestUnsignedReportsNeedPermissionAndNeverReplaceSignedOnes(t *testing.T) {
 
 	f := serve(t, func(c *api.Config) { c.Auth, c.Keys, c.AllowUnsigned = trust.AuthSecret, keys, true })
 	report := func(name, text string, seq uint64) (int, string) {
-		s := keys.Sign(wire.ForReport, name, 1000, seq, []byte(text))
+		s := keys.SignFor(f.server.Session(), wire.ForReport, name, 1000, seq, []byte(text))
 		return f.post("/api/v1/agents/"+name, text, wire.SignatureHeader, s.String())
 	}
 	if status, body := f.post("/api/v1/agents/old", oldReport("old", "n", 60)); status != 200 {
@@ -203,7 +232,7 @@ func TestARelayIsBelievedOnlyWithTheMeshKey(t *testing.T) {
 	via := func(k *wire.Keys) string {
 		row := c.row(c.agents[0], nil)
 		body := c.encode(row, true)
-		s := keys.Sign(wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body).String()
+		s := keys.SignFor(f.server.Session(), wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body).String()
 		header := wire.SignVia(k, peer, s, body).String()
 		status, answer := f.post(rowPath(row.Source), string(body), wire.SignatureHeader, s, wire.ViaHeader, header)
 		if status != 200 {
@@ -224,7 +253,7 @@ func TestARelayIsBelievedOnlyWithTheMeshKey(t *testing.T) {
 
 func answerOf(t *testing.T, body string) (a wire.RowAnswer) {
 	t.Helper()
-	if err := json.Unmarshal([]byte(body), &a); err != nil {
+	if err := errors.Join(json.Unmarshal([]byte(body), &a), a.Roster.Unpack()); err != nil {
 		t.Fatalf("%v: %s", err, body)
 	}
 	return a
@@ -508,7 +537,7 @@ func TestSightedHearsOfNewAndChangedAgentsOnly(t *testing.T) {
 // fullMatrix has no room for any row.
 type fullMatrix struct{ *mesh.Matrix }
 
-func (fullMatrix) Put(*mesh.Row, string, time.Time) error { return mesh.ErrNoRoom }
+func (fullMatrix) Apply(*mesh.Update, string, time.Time) (bool, error) { return false, mesh.ErrNoRoom }
 
 // TestAnAgentWithoutRoomIsSighted: the matrix has room for agents of the roster, and without gossip between them
 // and the server only their rows bring them there.

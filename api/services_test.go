@@ -17,7 +17,7 @@ func withChecks(t *testing.T, nodes int, checks func(mesh.Agent) []probe.Service
 	f, c := serve(t, nil), newCluster(t, nodes)
 	f.setRoster(c.registry.Roster())
 	for _, a := range c.agents {
-		if err := f.matrix.Put(c.row(a, nil, func(r *mesh.Row) { r.Services = checks(a) }), "", f.clock()); err != nil {
+		if err := c.row(a, nil, func(r *mesh.Row) { r.Services = checks(a) }).Send(f.matrix, f.clock()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	"netchecker/test/support/model"
 )
 
 // speaker signs as an agent does.
@@ -43,7 +44,7 @@ func (r *recording) play(f *face) (int, string, http.Header) {
 }
 
 // record signs a row without posting it.
-func (s *speaker) record(c *cluster, row *mesh.Row) *recording {
+func (s *speaker) record(c *cluster, row *model.Row) *recording {
 	body := c.encode(row, true)
 	text := s.keys.SignFor(s.session, wire.ForRow, row.Source.Name, max(s.boot, row.Source.Boot), row.Sequence,
 		body).String()
@@ -69,7 +70,6 @@ func TestNothingRecordedIsTakenByAServerThatRestarted(t *testing.T) {
 	keys := wire.NewKeys(secret)
 	strict := func(c *api.Config) {
 		c.Auth, c.Keys, c.MeshKeys = trust.AuthSecret, keys, keys
-		c.SignsOld = func(string, uint64) bool { return false }
 	}
 	first, c := serve(t, strict), newCluster(t, 2)
 	a := c.agents[0]
@@ -83,7 +83,7 @@ func TestNothingRecordedIsTakenByAServerThatRestarted(t *testing.T) {
 		}
 		tape = append(tape, r)
 	}
-	for range 8 { // as agents of the version before signed
+	for range 8 { // without a session
 		row := c.row(a, nil)
 		body := c.encode(row, true)
 		text := keys.Sign(wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()

@@ -18,7 +18,7 @@ func TestRoundTripsOfTheLastHour(t *testing.T) {
 	f.setRoster(c.registry.Roster())
 	for range 3 {
 		for _, a := range c.agents {
-			if err := f.matrix.Put(c.row(a, nil), "", f.clock()); err != nil {
+			if err := c.row(a, nil).Send(f.matrix, f.clock()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -6,8 +6,7 @@ import (
 	"netchecker/probe"
 )
 
-// Excuse says why a PackedPathSet may fail if its destinations have an expected absence. Agents of release 2.2.0 ignore
-// it, and treat the paths as accepted.
+// Excuse says why a PackedPathSet may fail if its destinations have an expected absence. Such a set has no From.
 type Excuse string
 
 const (
@@ -27,10 +26,7 @@ func (v *View) PackAbsent() (sets []PackedPathSet) {
 			return
 		}
 		slices.Sort(nodes)
-		set := PackedPathSet{To: NodeSet{Names: nodes}.pack(), Kinds: kindsTo(networks), Excuse: excuse}
-		// Only agents of release 2.2.0 read From. In a large mesh they export no paths, and would see a recovery late.
-		set.From.IsComplement = excuse == ExcuseStopped || v.Len()-1 <= PathSeriesTargets
-		sets = append(sets, set)
+		sets = append(sets, PackedPathSet{To: NodeSet{Names: nodes}.pack(), Kinds: kindsTo(networks), Excuse: excuse})
 	}
 	var stopped, changing []string
 	for node := range v.absences.Nodes {

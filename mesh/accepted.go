@@ -16,10 +16,6 @@ type Acceptance struct {
 	Results  map[ServiceResult]bool
 	Entries  []AcceptedEntry
 	Leftover Leftover
-	// CausesOutage is never set.
-	//
-	// Deprecated: Leftover covers that case.
-	CausesOutage bool
 	// ReloadNote says why the configured list is not the one in use; "" if it is.
 	ReloadNote string
 }

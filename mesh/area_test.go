@@ -36,7 +36,7 @@ func mixedView(t *testing.T, nodes int, luck *rand.Rand) *View {
 		if i%7 == 3 {
 			continue
 		}
-		row, badShare := NewRow(a, table), []float64{0, 0.05, 0.9}[i%3]
+		row, badShare := newSentRow(a, table), []float64{0, 0.05, 0.9}[i%3]
 		row.Sequence, row.Interval = 1, time.Second
 		for slot := range table.Len() {
 			status := good()
@@ -44,11 +44,10 @@ func mixedView(t *testing.T, nodes int, luck *rand.Rand) *View {
 				status = lost(time.Second)
 			}
 			if table.Dest(slot).Key != a.Key {
-				row.Set(slot, &status)
+				row.set(slot, &status)
 			}
 		}
-		row.Seal()
-		if err := m.Put(row, "", now); err != nil {
+		if err := row.send(m, now); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -70,7 +70,7 @@ func TestARowThatIsMostlyBad(t *testing.T) {
 
 // TestRowsThatDifferInFewColumns are stored with a list of these, or whole.
 func TestRowsThatDifferInFewColumns(t *testing.T) {
-	c, codec, tables := newCluster(t, 160), NewCodec(), &Tables{}
+	c := newCluster(t, 160)
 	few := c.table.Len() / listedShare
 	for _, odd := range []int{0, 1, few, few + 2, 3} {
 		at := map[int]bool{0: odd > 0, c.table.Len() - 1: odd > 1}
@@ -82,66 +82,30 @@ func TestRowsThatDifferInFewColumns(t *testing.T) {
 			if at[i] {
 				s := good()
 				s[probe.UDP].State, s[probe.UDP].Loss = probe.Degraded, probe.Loss(40+i%50)
-				sent.Set(i, &s)
-				sent.SetHeard(i, &probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardLossy}, Loss: 30})
+				sent.set(i, &s)
+				sent.setHeard(i, &probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardLossy}, Loss: 30})
 			}
 		}
-		sent.Seal()
-		got, err := codec.Decode(codec.Encode(nil, sent, true), tables)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.put(got, epoch)
+		c.put(sent, epoch)
 		v := c.matrix.View(epoch)
 		source, _ := v.Find(sent.Source.Key)
-		got, _ = v.RowOf(source) // its slots are in the order of the roster
+		got, _ := v.RowOf(source) // its slots are in the order of the roster
 		for i := range c.table.Len() {
-			if c.table.Dest(i).Key != sent.Source.Key &&
-				(got.Cell(i) != sent.Cell(i) || got.Heard(i) != sent.Heard(i)) {
-				t.Errorf("%d odd columns: column %d says %+v and %v, want %+v and %v",
-					odd, i, got.Cell(i), got.Heard(i), sent.Cell(i), sent.Heard(i))
+			if !sent.isStoredAs(i, got, i) {
+				t.Errorf("%d odd columns: column %d says %+v and %v, want %+v",
+					odd, i, got.Cell(i), got.Heard(i), sent.columns[i])
 			}
 		}
 	}
 }
 
 func TestABigMeshKeepsTheRoundTripsOfUDP(t *testing.T) {
-	c, codec := newCluster(t, manyTrips/2+1), NewCodec()
-	got, err := codec.Decode(codec.Encode(nil, c.row(c.agents[0], nil, nil), true), &Tables{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := newCluster(t, manyTrips/2+1)
+	c.put(c.row(c.agents[0], nil, nil), epoch)
+	got, _ := c.matrix.View(epoch).RowOf(0)
 	s := got.Status(5)
 	if s[probe.UDP].RTT == 0 || s[probe.TCP].RTT != 0 || s[probe.ICMP].RTT != 0 || s[probe.TCP].State != probe.OK {
 		t.Errorf("%+v", s)
-	}
-}
-
-// In a split, the details of 10,000 rows took 1.4 GB.
-func TestRowsOfAHugeMeshKeepFewerDetails(t *testing.T) {
-	c, codec := newCluster(t, 5000), NewCodec()
-	row := NewRow(c.agents[0], c.table)
-	for i := range c.table.Len() {
-		row.Set(i, &[probe.Kinds]probe.Status{{State: probe.Failing, Code: probe.CodeTimeout}})
-		row.SetHeard(i, &probe.Heard{State: [len(probe.Heard{}.State)]probe.HeardState{probe.HeardSilent}})
-	}
-	if len(row.Details) != 256 || len(row.HeardDetails) != 256 {
-		t.Errorf("an agent sends %d and %d details, want 256", len(row.Details), len(row.HeardDetails))
-	}
-	for i := uint32(256); i < MaxDetails; i++ { // as older agents do
-		row.Details, row.HeardDetails = append(row.Details, Detail{Dest: i}),
-			append(row.HeardDetails, HeardDetail{Sender: i})
-	}
-	row.Interval = time.Second
-	got, err := codec.Decode(codec.Encode(nil, row, true), &Tables{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if cap(got.Details) > 300 || cap(got.HeardDetails) > 300 || got.Detail(255) == nil || got.HeardDetail(255) == nil {
-		t.Errorf("the server keeps %d and %d details, want 256", cap(got.Details), cap(got.HeardDetails))
-	}
-	if s := got.Status(9000)[probe.UDP].State; s != probe.Failing {
-		t.Errorf("a path without details is %v", s)
 	}
 }
 

@@ -80,7 +80,7 @@ type Detail struct {
 	// Dest is the destination's index in the row's table.
 	Dest   uint32
 	Probes [probe.Kinds]ProbeDetail
-	// sinceLossMillis is the least Status.SinceLoss; 0 if unknown. Only updates of 2.1.0 and later carry it.
+	// sinceLossMillis is the least Status.SinceLoss; 0 if unknown.
 	sinceLossMillis uint32
 }
 
@@ -155,7 +155,7 @@ type HeardDetail struct {
 	BadFlows uint16
 	// AgeMillis is how long ago the sender was last heard when the row was made.
 	AgeMillis uint32
-	// otherSource is that of probe.Heard, without the pointer of a netip.Addr. Only updates carry these two.
+	// otherSource is that of probe.Heard, without the pointer of a netip.Addr.
 	otherSource   [16]byte
 	isAlwaysOther bool
 }

@@ -15,7 +15,7 @@ type cells struct {
 	loss  plane
 	heard plane
 	rtt   [rttPlanes]rttBytes
-	// digest is the sum of Change.Digest; 0 for a row that came whole, on which no delta is based.
+	// digest is the sum of Change.Digest.
 	digest uint64
 	// revision is that of View.Revision.
 	revision uint64

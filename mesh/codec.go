@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -14,33 +13,26 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// A row travels as four bytes "NCR" and the version, then one zstd frame of sections, each a tag
-// byte, a uvarint length and that many bytes. A reader skips sections it does not know, so a newer
-// agent can say more to an older server; what cannot be skipped gets a new version.
+// An update travels as four bytes, "NCR" and the version, and then compressed sections, each a tag byte, a uvarint
+// length and that many bytes. A reader skips sections that it does not know, so agents and servers of two releases work
+// together during an upgrade.
 const (
-	rowMagic   = "NCR"
-	rowVersion = 1
-	// updateVersion marks an Update, which servers that know only rows refuse.
-	updateVersion = 2
+	rowMagic        = "NCR"
+	wholeRowVersion = 1
+	updateVersion   = 2
 )
 
-// The sections of a row. Append only.
+// The sections of an update. Append only; 3 to 7 are retired.
 const (
-	sectionSource       = 1 // name, meta
-	sectionHead         = 2 // sequence, interval, doubt, flags
-	sectionTableHash    = 3
-	sectionTable        = 4 // present when the server asked for it
-	sectionPlanes       = 5
-	sectionDetails      = 6
-	sectionHeardDetails = 7
-	sectionServices     = 8
-	sectionEvidence     = 9  // present when there is news
-	sectionUnwanted     = 10 // present when there are such packets
-	sectionTurn         = 11 // present when it is more than the least
-	sectionKnown        = 12 // present unless it is empty
-	sectionEvidenceAge  = 13 // present with evidence that was kept for a while
-	sectionGaps         = 14 // present when there are any
-	// An update has these in place of the table, its hash, the planes and the details.
+	sectionSource           = 1 // name, meta
+	sectionHead             = 2 // sequence, interval, doubt, flags
+	sectionServices         = 8
+	sectionEvidence         = 9  // present when there is news
+	sectionUnwanted         = 10 // present when there are such packets
+	sectionTurn             = 11 // present when it is more than the least
+	sectionKnown            = 12 // present unless it is empty
+	sectionEvidenceAge      = 13 // present with evidence that was kept for a while
+	sectionGaps             = 14 // present when there are any
 	sectionDelta            = 15 // base, digest, troubled paths, hash of the index
 	sectionChanges          = 16
 	sectionOutcomes         = 17
@@ -48,16 +40,14 @@ const (
 	sectionDestHeardDetails = 19
 	sectionOtherSources     = 20 // present when a heard detail has one
 	sectionLastLosses       = 21 // present with details, one age for each
-
-	sectionRecording = 22 // present in rows and updates while a server asks for it
-	sectionChecks    = 23 // present when there are any
-	sectionTally     = 24 // present in updates that count any probe
-
-	sectionServiceCounts = 25 // present when a service has any
-	sectionCheckReasons  = 26 // present when a check has one
+	sectionRecording        = 22 // present while a server asks for it
+	sectionChecks           = 23 // present when there are any
+	sectionTally            = 24 // present when any probe was counted
+	sectionServiceCounts    = 25 // present when a service has any
+	sectionCheckReasons     = 26 // present when a check has one
 )
 
-// MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.
+// MaxRow is the most bytes an update may have before compression: 65,536 columns with every detail.
 const MaxRow = 4 << 20
 
 // The longest and shortest interval a row may claim: beyond them it would be stale at once or
@@ -73,15 +63,15 @@ const MaxTurn = 2 * time.Hour
 // MaxEvidenceAge is the most that a row may claim for Row.EvidenceAge.
 const MaxEvidenceAge = time.Hour
 
-// ErrUnknownTable says that a row names a table this reader has not seen: the agent must send the
-// row again with the table in it.
+// ErrUnknownTable says that an update names an Index that the reader does not have. The agent must send it again
+// without one.
 var ErrUnknownTable = errors.New("unknown destination table")
 
-// Codec encodes and decodes rows. It may be used by many goroutines.
+// Codec encodes and decodes updates. It may be used by many goroutines.
 type Codec struct {
 	enc *zstd.Encoder
 	dec *zstd.Decoder
-	// raw holds buffers, as *[]byte, for rows while they are not packed: nothing of a row points there.
+	// raw holds buffers, as *[]byte, for updates while they are not packed: nothing of an Update points there.
 	raw sync.Pool
 	// updates holds what Recycle was given.
 	updates sync.Pool
@@ -105,23 +95,7 @@ func NewCodec() *Codec {
 	return &Codec{enc: enc, dec: dec}
 }
 
-// Encode appends the row to dst, with its table or with the table's hash alone.
-func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
-	buffer := c.buffer()
-	raw := slices.Grow(*buffer, rowPlanes*row.Table.Len()+64*(len(row.Details)+len(row.HeardDetails))+1024)
-	raw = row.appendHead(raw)
-	raw = appendSection(raw, sectionTableHash, row.Table.hash[:])
-	if withTable {
-		raw = appendSection(raw, sectionTable, row.Table.append(nil))
-	}
-	raw = appendSection(raw, sectionPlanes, row.planes[:]...)
-	raw = appendSection(raw, sectionDetails, appendDetails(nil, row.Details))
-	raw = appendSection(raw, sectionHeardDetails, appendHeardDetails(nil, row.HeardDetails))
-	defer c.recycle(buffer, raw)
-	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), rowVersion))
-}
-
-// appendHead appends the sections that rows and updates have in common.
+// appendHead appends the sections of an update's head.
 func (row *Row) appendHead(raw []byte) []byte {
 	raw = appendSection(raw, sectionSource, row.Source.AppendMeta(appendString(nil, row.Source.Name)))
 	head := binary.AppendUvarint(nil, row.Sequence)
@@ -173,7 +147,7 @@ func (c *Codec) recycle(buffer *[]byte, raw []byte) {
 	}
 }
 
-// The flags of a row's head. Older servers ignore those that they do not know.
+// The flags of a row's head. A server ignores those that they do not know.
 const flagLeaving, flagHeeds, flagExperiments = 1, 2, 4
 
 func flagsOf(row *Row) (flags byte) {
@@ -200,46 +174,6 @@ func appendSection(dst []byte, tag byte, parts ...[]byte) []byte {
 		dst = append(dst, part...)
 	}
 	return dst
-}
-
-// Decode reads a row. Its table comes from the row itself, and is then remembered in tables, or
-// from tables by its hash; else the error is ErrUnknownTable. Errors name what is wrong; whatever
-// body holds, Decode neither panics nor takes more than MaxRow bytes and the row's own size.
-func (c *Codec) Decode(body []byte, tables *Tables) (*Row, error) {
-	if len(body) < 4 || string(body[:3]) != rowMagic {
-		return nil, errors.New("row: not a row: want it to begin with NCR")
-	}
-	if body[3] != rowVersion {
-		return nil, fmt.Errorf("row: version %d: want %d", body[3], rowVersion)
-	}
-	buffer := c.buffer()
-	raw, err := c.dec.DecodeAll(body[4:], *buffer)
-	if err != nil {
-		return nil, fmt.Errorf("row: %w", err)
-	}
-	defer c.recycle(buffer, raw)
-	return parseRow(raw, tables)
-}
-
-// parseRow reads a row that is no longer packed, and keeps nothing of raw.
-func parseRow(raw []byte, tables *Tables) (*Row, error) {
-	sections, err := splitSections(raw)
-	if err != nil {
-		return nil, fmt.Errorf("row: %w", err)
-	}
-	row := &Row{}
-	if err := row.decodeHead(&sections); err != nil {
-		return nil, fmt.Errorf("row: %w", err)
-	}
-	if row.Table, err = rowTable(&sections, tables, row.Source.Name); err != nil {
-		return nil, fmt.Errorf("row from %q: %w", row.Source.Name, err)
-	}
-	if err := row.decodeBody(&sections); err != nil {
-		return nil, fmt.Errorf("row from %q: %w", row.Source.Name, err)
-	}
-	row.Seal()
-	row.settle()
-	return row, nil
 }
 
 // sectionSet holds the sections of a message by their tags.
@@ -299,45 +233,7 @@ func (row *Row) decodeHead(sections *sectionSet) (err error) {
 	return nil
 }
 
-func rowTable(sections *sectionSet, tables *Tables, owner string) (*Table, error) {
-	var hash TableHash
-	if copy(hash[:], sections[sectionTableHash]) != len(hash) {
-		return nil, errors.New("table hash: cut short")
-	}
-	if t := tables.Get(hash); t != nil {
-		return t, nil
-	}
-	if sections[sectionTable] == nil {
-		return nil, ErrUnknownTable
-	}
-	t, err := parseTable(sections[sectionTable])
-	if err != nil {
-		return nil, err
-	}
-	if t.hash != hash {
-		return nil, errors.New("table: does not have the hash the row names")
-	}
-	return tables.Add(t, owner), nil
-}
-
-func (row *Row) decodeBody(sections *sectionSet) (err error) {
-	dests := row.Table.Len()
-	if have, want := len(sections[sectionPlanes]), rowPlanes*dests; have != want {
-		return fmt.Errorf("planes: %d bytes for %d destinations, want %d", have, dests, want)
-	}
-	row.planes = planesOf(sections[sectionPlanes], dests)
-	if row.Details, err = parseDetails(sections[sectionDetails], dests); err != nil {
-		return err
-	}
-	if row.HeardDetails, err = parseHeardDetails(sections[sectionHeardDetails], dests); err != nil {
-		return err
-	}
-	most := row.Table.MaxDetails() // older agents send more
-	row.Details, row.HeardDetails = firstOf(row.Details, most), firstOf(row.HeardDetails, most)
-	return row.decodeNode(sections)
-}
-
-// decodeNode reads what rows and updates say besides paths.
+// decodeNode reads what an update says besides paths.
 func (row *Row) decodeNode(sections *sectionSet) (err error) {
 	if row.Services, err = parseServices(sections[sectionServices]); err != nil {
 		return err
@@ -372,22 +268,4 @@ func (row *Row) decodeNode(sections *sectionSet) (err error) {
 		}
 	}
 	return nil
-}
-
-// firstOf returns at most the first n of a list, without keeping the memory of the rest.
-func firstOf[T any](list []T, n int) []T {
-	if len(list) <= n {
-		return list
-	}
-	return slices.Clone(list[:n])
-}
-
-// ascending reports whether the indexes grow strictly, which rules out duplicates too.
-func ascending[T any](list []T, index func(T) uint32) bool {
-	return slices.IsSortedFunc(list, func(a, b T) int {
-		if index(a) < index(b) {
-			return -1
-		}
-		return 1
-	})
 }

@@ -42,12 +42,10 @@ func parseChecks(results, reasons []byte) ([]probe.Service, error) {
 	known := make([]probe.Service, 0, min(len(all), len(names)))
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(s probe.Service) bool { return s.Name == name })
-		switch {
-		case i < 0:
+		if i < 0 {
 			continue
-		case reasons == nil:
-			all[i].ReadReleasedDetail()
-		default:
+		}
+		if reasons != nil {
 			all[i].Reason, all[i].HasWorked = probe.Reason(reasons[i]&^hasWorkedBit), reasons[i]&hasWorkedBit != 0
 		}
 		known = append(known, all[i])

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -11,14 +10,6 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
-
-func appendDetails(dst []byte, details []Detail) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(details)))
-	for i := range details {
-		dst = details[i].append(binary.AppendUvarint(dst, uint64(details[i].Dest)))
-	}
-	return dst
-}
 
 // append writes all of the detail but its destination.
 func (d *Detail) append(dst []byte) []byte {
@@ -41,34 +32,6 @@ func (d *Detail) read(r *reader) {
 	}
 }
 
-func parseDetails(b []byte, dests int) ([]Detail, error) {
-	r := reader{b: b}
-	out := make([]Detail, 0, r.count(MaxDetails))
-	for range cap(out) {
-		d := Detail{Dest: uint32(r.bounded(math.MaxUint32))}
-		d.read(&r)
-		if r.err == nil && int(d.Dest) >= dests {
-			return nil, fmt.Errorf("detail: destination %d of %d", d.Dest, dests)
-		}
-		out = append(out, d)
-	}
-	if r.err != nil {
-		return nil, fmt.Errorf("details: %w", r.err)
-	}
-	if !ascending(out, func(d Detail) uint32 { return d.Dest }) {
-		return nil, errors.New("details: not in order, or a destination twice")
-	}
-	return out, nil
-}
-
-func appendHeardDetails(dst []byte, details []HeardDetail) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(details)))
-	for i := range details {
-		dst = details[i].append(binary.AppendUvarint(dst, uint64(details[i].Sender)))
-	}
-	return dst
-}
-
 // append writes all of the detail but its sender.
 func (h *HeardDetail) append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, h.Boot)
@@ -88,26 +51,6 @@ func (h *HeardDetail) read(r *reader) {
 	}
 	h.Loss = probe.Loss(r.byte())
 	h.BadFlows, h.AgeMillis = uint16(r.bounded(math.MaxUint16)), uint32(r.bounded(math.MaxUint32))
-}
-
-func parseHeardDetails(b []byte, dests int) ([]HeardDetail, error) {
-	r := reader{b: b}
-	out := make([]HeardDetail, 0, r.count(MaxDetails))
-	for range cap(out) {
-		h := HeardDetail{Sender: uint32(r.bounded(math.MaxUint32))}
-		h.read(&r)
-		if r.err == nil && int(h.Sender) >= dests {
-			return nil, fmt.Errorf("heard: sender %d of %d", h.Sender, dests)
-		}
-		out = append(out, h)
-	}
-	if r.err != nil {
-		return nil, fmt.Errorf("heard: %w", r.err)
-	}
-	if !ascending(out, func(h HeardDetail) uint32 { return h.Sender }) {
-		return nil, errors.New("heard: not in order, or a sender twice")
-	}
-	return out, nil
 }
 
 // maxServices bounds the services of one row.

@@ -14,9 +14,12 @@ import (
 	"netchecker/probe"
 )
 
-// IsUpdate reports whether a body is meant to be an update and not a row.
-func IsUpdate(body []byte) bool {
-	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == updateVersion
+// IsWholeRow reports whether a body has the format that an agent of the last release falls back on when a server
+// rejects an update. It is not read: the answer asks for a full update.
+func IsWholeRow(body []byte) bool { return hasVersion(body, wholeRowVersion) }
+
+func hasVersion(body []byte, version byte) bool {
+	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == version
 }
 
 // In a mesh whose turn takes s2From, which is above 1,000 nodes, updates are compressed with S2. zstd would save a
@@ -97,7 +100,7 @@ func (u *Update) append(raw, part []byte, index *Index) (_, _ []byte) {
 // DecodeUpdate reads an update. The error is ErrUnknownTable if it names an index that indexes does not have. Whatever
 // body holds, DecodeUpdate does not panic, and its memory is bounded by MaxRow and the limits of an Update.
 func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
-	if !IsUpdate(body) {
+	if !hasVersion(body, updateVersion) {
 		return nil, fmt.Errorf("update: want it to begin with %s and version %d", rowMagic, updateVersion)
 	}
 	buffer := c.buffer()
@@ -229,7 +232,26 @@ func readSorted[T any](r *reader, old []T, most int, index *Index, dest func(*T)
 	return list
 }
 
-// appendChanges writes the values plane by plane, as a row has them, since that compresses best.
+// planes are the parts of all changes of an update, see Cell and Heard.
+type planes [rowPlanes][]byte
+
+const (
+	statesPlane = 0
+	rttPlane    = 1 // and those behind it
+	lossPlane   = rttPlane + rttPlanes
+	heardPlane  = lossPlane + 1
+	rowPlanes   = heardPlane + 1
+)
+
+// planesOf are those that stand one behind the other in b, of n columns each.
+func planesOf(b []byte, n int) (p planes) {
+	for k := range p {
+		p[k] = b[k*n : (k+1)*n : (k+1)*n]
+	}
+	return p
+}
+
+// appendChanges writes the values plane by plane, since that compresses best.
 func appendChanges(dst []byte, changes []Change, index *Index) []byte {
 	dst = appendDestIDs(dst, changes, index, (*Change).dest)
 	n := len(changes)
@@ -332,8 +354,7 @@ func (u *Update) readLastLosses(r *reader, _ *Index) {
 	}
 }
 
-// alwaysOther is added to the position of a source that has never been another. Earlier servers, which would take it
-// for a change, ignore such a position.
+// alwaysOther is added to the position of a source that has never been another.
 const alwaysOther = 1 << 20
 
 // readOtherSources reads pairs of a position among the heard details and an address.

@@ -114,8 +114,8 @@ func TestUpdate_RoundTrip(t *testing.T) {
 		if !isSameUpdate(got, want) {
 			t.Errorf("with index %x:\n got %+v\nwant %+v", index.Hash(), got, want)
 		}
-		if _, err := codec.Decode(body, &Tables{}); err == nil {
-			t.Error("read as a row")
+		if IsWholeRow(body) {
+			t.Error("taken for a whole row")
 		}
 	}
 }

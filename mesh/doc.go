@@ -10,9 +10,6 @@
 // or by two bytes if agent and server derive the same [Index] from their rosters. The [Ack] sets the [Pace]. It
 // requests a full update if the server has no row to apply a delta to, or if the digests differ.
 //
-// Agents of the previews of 2.0.0 post whole rows to the same route (codec.go, [Matrix.Put]). A server of a preview
-// answers an update with 400, and gets rows until one of its answers requests an update.
-//
 // # The matrix in memory
 //
 // Each destination has a slot, its position in every stored row (slots.go). A slot stays assigned while its agent is a
@@ -20,8 +17,8 @@
 // slot's class selects the counter of each row that includes the cell. When an agent leaves, its slot changes class,
 // and the counts move with it.
 //
-// A row is stored as planes, each of which holds one field of all its cells. [Matrix.Apply] and [Matrix.Put] fill a
-// draft (cells.go), whose commit updates the counts for the cells that differ and copies only the planes that changed.
+// A row is stored as planes, each of which holds one field of all its cells. [Matrix.Apply] fills a draft
+// (cells.go), whose commit updates the counts for the cells that differ and copies only the planes that changed.
 // A [View] therefore stays immutable and needs no lock. At 5,000 nodes the parts take:
 //
 //   - States: a byte a path, 100 MB.

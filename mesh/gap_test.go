@@ -21,7 +21,7 @@ func TestCodec_CarriesGaps(t *testing.T) {
 	} {
 		row := c.row(c.agents[0], nil, nil)
 		row.Gaps = tt.sent
-		got, err := codec.Decode(codec.Encode(nil, row, true), &Tables{})
+		got, err := row.overTheWire(codec)
 		switch {
 		case tt.err != "":
 			if err == nil || !strings.Contains(err.Error(), tt.err) {
@@ -29,8 +29,8 @@ func TestCodec_CarriesGaps(t *testing.T) {
 			}
 		case err != nil:
 			t.Errorf("%s: %v", name, err)
-		case !slices.Equal(got.Gaps, tt.want):
-			t.Errorf("%s: got %v, want %v", name, got.Gaps, tt.want)
+		case !slices.Equal(got.Head.Gaps, tt.want):
+			t.Errorf("%s: got %v, want %v", name, got.Head.Gaps, tt.want)
 		}
 	}
 }

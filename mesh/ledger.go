@@ -231,8 +231,7 @@ func (l *ledger) addIncoming(slot int, from Network, d Distance, k probe.Kind, c
 
 func areOnTwoNodes(a, b site) bool { return a.node != b.node && a.node != 0 && b.node != 0 }
 
-// Probes returns the present totals of agent i in a family. Agents before release 2.2.0 count nothing, and a view of
-// the past has no totals.
+// Probes returns the present totals of agent i in a family. A view of the past has no totals.
 func (v *View) Probes(i int, f Family) (totals AgentProbes) {
 	l, slot := v.ledger, v.slot(i, f)
 	if l == nil || slot < 0 {

@@ -45,10 +45,8 @@ type entry struct {
 	// tally is shared with the source's earlier entries and changes in place, also when another agent leaves. Only the
 	// matrix uses it, under its lock; views have a copy.
 	tally *tally
-	// outcomes is nil if the row did not come as an update.
+	// outcomes is nil after the paths were dropped.
 	outcomes *outcomes
-	// width is the number of columns that the row came with; 0 if it came as an update.
-	width    int
 	received time.Time
 	// counted is the sequence number of the last update whose tally is in the ledger, and countedAt when it came.
 	counted   uint64

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -75,9 +74,9 @@ func lost(age time.Duration) (s [probe.Kinds]probe.Status) {
 	return s
 }
 
-func (c *cluster) row(a Agent, verdict func(to Key) [probe.Kinds]probe.Status, heard func(from Key) probe.Heard) *Row {
+func (c *cluster) row(a Agent, verdict func(to Key) [probe.Kinds]probe.Status, heard func(from Key) probe.Heard) *sentRow {
 	c.seq++
-	r := NewRow(a, c.table)
+	r := newSentRow(a, c.table)
 	r.Sequence, r.Interval = c.seq, time.Second
 	for i := range c.table.Len() {
 		d := c.table.Dest(i)
@@ -88,20 +87,19 @@ func (c *cluster) row(a Agent, verdict func(to Key) [probe.Kinds]probe.Status, h
 		if verdict != nil {
 			s = verdict(d.Key)
 		}
-		r.Set(i, &s)
+		r.set(i, &s)
 		h := probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardOK}}
 		if heard != nil {
 			h = heard(d.Key)
 		}
-		r.SetHeard(i, &h)
+		r.setHeard(i, &h)
 	}
-	r.Seal()
 	return r
 }
 
-func (c *cluster) put(r *Row, now time.Time) {
+func (c *cluster) put(r *sentRow, now time.Time) {
 	c.t.Helper()
-	if err := c.matrix.Put(r, "", now); err != nil {
+	if err := r.send(c.matrix, now); err != nil {
 		c.t.Fatal(err)
 	}
 }
@@ -324,10 +322,9 @@ func TestMoreDestinationsThanATableHoldsBreakNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, a := range []Agent{r.Agents[0].Agent, r.Agents[len(r.Agents)-2].Agent} {
-		row := NewRow(a, table)
+		row := newSentRow(a, table)
 		row.Sequence, row.Interval = uint64(i+1), time.Second
-		row.Seal()
-		if err := m.Put(row, "", epoch); err != nil {
+		if err := row.send(m, epoch); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -436,15 +433,15 @@ func TestRowsOfAnEarlierRunOrSequenceAreRefused(t *testing.T) {
 	c := newCluster(t, 2)
 	first, second := c.row(c.agents[0], nil, nil), c.row(c.agents[0], nil, nil)
 	c.put(second, epoch)
-	if err := c.matrix.Put(first, "", epoch); err == nil {
+	if err := first.send(c.matrix, epoch); err == nil {
 		t.Error("an older row replaced a newer one")
 	}
 	old := c.agents[0]
 	old.Boot, old.Name = 1, "before"
-	if err := c.matrix.Put(c.row(old, nil, nil), "", epoch.Add(time.Second)); err == nil {
+	if err := c.row(old, nil, nil).send(c.matrix, epoch.Add(time.Second)); err == nil {
 		t.Error("a row of an earlier run replaced a fresh one")
 	}
-	if err := c.matrix.Put(c.row(old, nil, nil), "", epoch.Add(time.Minute)); err != nil {
+	if err := c.row(old, nil, nil).send(c.matrix, epoch.Add(time.Minute)); err != nil {
 		t.Errorf("a run whose clock is behind must be taken once the other is stale: %v", err)
 	}
 }
@@ -473,29 +470,19 @@ func TestRowsSurviveTheWire(t *testing.T) {
 	}
 	r.Doubt, r.Leaving, r.Heeds, r.Known = probe.DoubtLag, true, true, Known{1<<63 + 5, 7}
 	r.Unwanted = Unwanted{Bad: 1999, Replayed: 3, From: netip.MustParseAddr("10.0.0.9")}
-	codec, tables := NewCodec(), &Tables{}
-	if _, err := codec.Decode(codec.Encode(nil, r, false), tables); !errors.Is(err, ErrUnknownTable) {
-		t.Fatalf("decode without the table: %v, want ErrUnknownTable", err)
+	u, err := r.overTheWire(NewCodec())
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, withTable := range []bool{true, false} {
-		got, err := codec.Decode(codec.Encode(nil, r, withTable), tables)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got.Source != r.Source || got.Sequence != r.Sequence || got.Interval != r.Interval || got.Doubt != r.Doubt ||
-			!got.Leaving || !got.Heeds || got.Known != r.Known {
-			t.Errorf("head: got %+v", got)
-		}
-		if !slices.Equal(got.Services, r.Services) || !slices.Equal(got.Details, r.Details) ||
-			!slices.Equal(got.HeardDetails, r.HeardDetails) || got.Unwanted != r.Unwanted {
-			t.Errorf("parts differ:\n%+v\n%+v", got, r)
-		}
-		for i := range r.Table.Len() {
-			isOwn := r.Table.Dest(i).Key == r.Source.Key
-			if !isOwn && (got.Status(i) != r.Status(i) || got.Heard(i) != r.Heard(i)) {
-				t.Errorf("column %d: %+v, want %+v", i, got.Status(i), r.Status(i))
-			}
-		}
+	got, want := &u.Head, updateOf(nil, r)
+	if got.Source != r.Source || got.Sequence != r.Sequence || got.Interval != r.Interval || got.Doubt != r.Doubt ||
+		!got.Leaving || !got.Heeds || got.Known != r.Known || got.Unwanted != r.Unwanted ||
+		!slices.Equal(got.Services, r.Services) {
+		t.Errorf("head: got %+v", got)
+	}
+	if !slices.Equal(u.Changes, want.Changes) || !slices.Equal(u.Details, want.Details) ||
+		!slices.Equal(u.HeardDetails, want.HeardDetails) {
+		t.Errorf("paths differ:\n%+v\n%+v", u, want)
 	}
 }
 
@@ -507,17 +494,17 @@ func TestServicesSteerNoTerminal(t *testing.T) {
 	r.Services = []probe.Service{
 		{Name: "web", Kind: "tcp\a", Address: "10.0.0.1:1\n", Detail: "valid for \x1b]0;x\x07ö…\u202e\xff"},
 	}
-	got, err := codec.Decode(codec.Encode(nil, r, true), &Tables{})
+	got, err := r.overTheWire(codec)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := (probe.Service{Name: "web", Kind: "tcp?", Address: "10.0.0.1:1?", Detail: "valid for ?]0;x?ö…??"})
-	if got.Services[0] != want {
-		t.Errorf("%+v, want %+v", got.Services[0], want)
+	if got.Head.Services[0] != want {
+		t.Errorf("%+v, want %+v", got.Head.Services[0], want)
 	}
 	for _, name := range []string{"", "web\x1b[2J", "=1+1", "a\nb"} {
 		r.Services[0].Name = name
-		if _, err := codec.Decode(codec.Encode(nil, r, true), &Tables{}); err == nil {
+		if _, err := r.overTheWire(codec); err == nil {
 			t.Errorf("a service named %q is taken", name)
 		}
 	}
@@ -530,12 +517,12 @@ func TestServicesCallNobody(t *testing.T) {
 	r.Services = []probe.Service{
 		{Name: "web", Kind: "tls", Address: "10.0.0.1:1", Detail: "valid for <!channel> <http://a|b> [c](http://d)"},
 	}
-	got, err := NewCodec().Decode(NewCodec().Encode(nil, r, true), &Tables{})
+	got, err := r.overTheWire(NewCodec())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "valid for ‹!channel› ‹http://a|b› [c] (http://d)"; got.Services[0].Detail != want {
-		t.Errorf("%q, want %q", got.Services[0].Detail, want)
+	if want := "valid for ‹!channel› ‹http://a|b› [c] (http://d)"; got.Head.Services[0].Detail != want {
+		t.Errorf("%q, want %q", got.Head.Services[0].Detail, want)
 	}
 }
 
@@ -544,11 +531,11 @@ func TestEvidenceIsAsOldAsItsReading(t *testing.T) {
 	c := newCluster(t, 2)
 	sent := c.row(c.agents[0], nil, nil)
 	sent.Evidence, sent.EvidenceAge = evidence.Pack(&evidence.Snapshot{}), 20*time.Second
-	got, err := NewCodec().Decode(NewCodec().Encode(nil, sent, true), &Tables{})
+	got, err := sent.overTheWire(NewCodec())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.matrix.Put(got, "", epoch); err != nil {
+	if _, err := c.matrix.Apply(got, "", epoch); err != nil {
 		t.Fatal(err)
 	}
 	if a := c.matrix.View(epoch).Agents()[0]; !a.EvidenceAt.Equal(epoch.Add(-20 * time.Second)) {
@@ -561,9 +548,8 @@ func TestEvidenceStaysUntilTheSameRunSaysMoreOrAnotherTakesOver(t *testing.T) {
 	says := evidence.Pack(&evidence.Snapshot{})
 	first := c.row(c.agents[0], nil, nil)
 	first.Evidence = says
-	codec, tables := NewCodec(), &Tables{}
-	got, err := codec.Decode(codec.Encode(nil, first, true), tables)
-	if err != nil || got.Evidence == nil {
+	got, err := first.overTheWire(NewCodec())
+	if err != nil || got.Head.Evidence == nil {
 		t.Fatalf("over the wire: %v, %v", got, err)
 	}
 	c.put(first, epoch)
@@ -589,47 +575,6 @@ func TestRoundTripsKeepTheirSizeOnTheScale(t *testing.T) {
 	if packRTT(0) != 0 || unpackRTT(0) != 0 || packRTT(time.Hour) != 255 {
 		t.Error("the ends of the scale are off")
 	}
-}
-
-func FuzzDecodeRow(f *testing.F) {
-	c := newCluster(f, 2)
-	codec := NewCodec()
-	r := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(0) }, nil)
-	f.Add(codec.Encode(nil, r, true))
-	f.Add(codec.Encode(nil, r, false))
-	f.Add([]byte("NCR\x01"))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		row, err := codec.Decode(b, &Tables{})
-		if err != nil {
-			return
-		}
-		m := NewMatrix()
-		if m.Put(row, "", epoch) == nil {
-			for range m.View(epoch).Paths(Filter{}) {
-			}
-		}
-	})
-}
-
-// FuzzRowSections skips compression, which random bytes never get through.
-func FuzzRowSections(f *testing.F) {
-	c := newCluster(f, 2)
-	codec := NewCodec()
-	r := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(0) }, nil)
-	raw, err := codec.dec.DecodeAll(codec.Encode(nil, r, true)[4:], nil)
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(raw)
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if len(b) > MaxRow {
-			return
-		}
-		row, err := codec.Decode(codec.enc.EncodeAll(b, []byte("NCR\x01")), &Tables{})
-		if err == nil && NewMatrix().Put(row, "", epoch) != nil {
-			t.Error("a decoded row was refused by an empty matrix")
-		}
-	})
 }
 
 // Without gossip there is no roster, and of a node that was removed nothing would ever be forgotten.

@@ -11,12 +11,8 @@ func RowInterval(nodes int) time.Duration {
 // RowDebounce is how long a change waits for others before the row goes out.
 const RowDebounce = 200 * time.Millisecond
 
-// RowDelay is how long a change waits for the row that tells of it, so long after the last row, which took some time
-// to be delivered: a storm of changes must not turn the rows of a big mesh into 200 ms rows, and a server that is slow
-// would get slower if every answer brought the next row at once.
-func RowDelay(sinceLast, took time.Duration, nodes int) time.Duration {
-	return max(RowDebounce, max(calmFor(nodes), min(3*took, RowInterval(nodes)))-sinceLast)
-}
+// RowDelay is how long a change may wait for the update that tells of it, in a mesh of so many nodes.
+func RowDelay(nodes int) time.Duration { return max(RowDebounce, calmFor(nodes)) }
 
 // HeldEvidence is the least time between two readings that an agent sends to a server that holds evidence back. It is
 // less than the pause between regular readings, so that no change of links waits for a second one.

@@ -14,7 +14,7 @@ import (
 )
 
 // strangeRow is the row of an agent nobody expects, with a table of n destinations that only it has.
-func strangeRow(t testing.TB, key Key, sequence uint64, n int) *Row {
+func strangeRow(t testing.TB, key Key, sequence uint64, n int) *sentRow {
 	t.Helper()
 	dests := make([]Dest, n)
 	for i := range dests {
@@ -24,47 +24,12 @@ func strangeRow(t testing.TB, key Key, sequence uint64, n int) *Row {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := NewRow(Agent{Name: "agent-" + key.Node, Key: key, Boot: 1}, table)
+	r := newSentRow(Agent{Name: "agent-" + key.Node, Key: key, IPv4: netip.MustParseAddr("10.9.9.9"), Boot: 1}, table)
 	r.Sequence, r.Interval = sequence, time.Second
-	r.Seal()
+	for i := range n {
+		r.set(i, new(good()))
+	}
 	return r
-}
-
-func TestTables_an_agent_cannot_make_those_of_others_forgotten(t *testing.T) {
-	tables := &Tables{}
-	shared := strangeRow(t, Key{Node: "all"}, 0, 1000).Table
-	tables.Add(shared, "good")
-	for i := range uint64(300) {
-		tables.Add(strangeRow(t, Key{Node: "one"}, i, 5000).Table, "bad")
-	}
-	if tables.Get(shared.Hash()) == nil || tables.order.Len() != 1+maxOwned {
-		t.Errorf("%d tables are known; the shared one: %v", tables.order.Len(), tables.Get(shared.Hash()) != nil)
-	}
-}
-
-func TestTables_are_bounded_by_bytes_and_keep_what_is_used(t *testing.T) {
-	tables := &Tables{}
-	shared := strangeRow(t, Key{Node: "all"}, 0, 1000).Table
-	tables.Add(shared, "good")
-	for i := range 300 {
-		name := fmt.Sprint("bad-", i)
-		if got := tables.Add(strangeRow(t, Key{Node: name}, 1, 5000).Table, name); got == nil {
-			t.Fatal("not taken")
-		}
-		if tables.Get(shared.Hash()) == nil {
-			t.Fatalf("after %d others the table in use is forgotten", i)
-		}
-	}
-	if tables.bytes > maxTableBytes || tables.bytes < maxTableBytes/2 {
-		t.Errorf("%d bytes of %d tables are held", tables.bytes, tables.order.Len())
-	}
-	sum := 0
-	for e := tables.order.Front(); e != nil; e = e.Next() {
-		sum += e.Value.(*remembered).bytes
-	}
-	if sum != tables.bytes {
-		t.Errorf("counted %d bytes, are %d", tables.bytes, sum)
-	}
 }
 
 // TestMatrix_rows_beyond_the_roster_have_a_bound posts rows of thousands of names, each with a large table of its
@@ -74,7 +39,7 @@ func TestMatrix_rows_beyond_the_roster_have_a_bound(t *testing.T) {
 	c.matrix.SetRoster(c.roster, epoch)
 	refused, before := 0, heap()
 	for i := range 800 {
-		err := c.matrix.Put(strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 1000), "", epoch)
+		err := strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 1000).send(c.matrix, epoch)
 		if errors.Is(err, ErrNoRoom) {
 			refused++
 		} else if err != nil {
@@ -85,14 +50,14 @@ func TestMatrix_rows_beyond_the_roster_have_a_bound(t *testing.T) {
 		t.Errorf("%d rows are refused; %d bytes and %d slots are taken", refused, took, len(c.matrix.slots.ids))
 	}
 	for _, a := range c.agents {
-		if err := c.matrix.Put(c.row(a, nil, nil), "", epoch); err != nil {
+		if err := c.row(a, nil, nil).send(c.matrix, epoch); err != nil {
 			t.Errorf("an agent of the roster: %v", err)
 		}
 	}
 	if got := c.matrix.View(epoch).CountsFrom(0)[Host][probe.OK]; got != 3 {
 		t.Errorf("%d paths of an agent of the roster to hosts are ok, want 3", got)
 	}
-	if err := c.matrix.Put(strangeRow(t, Key{Node: "stranger-100"}, 2, 100), "", epoch); err != nil {
+	if err := strangeRow(t, Key{Node: "stranger-100"}, 2, 100).send(c.matrix, epoch); err != nil {
 		t.Errorf("a row in place of another: %v", err)
 	}
 	later := epoch.Add(time.Hour)
@@ -105,13 +70,11 @@ func TestMatrix_rows_beyond_the_roster_have_a_bound(t *testing.T) {
 
 func TestMatrix_without_a_roster_takes_a_cluster_of_ordinary_size(t *testing.T) {
 	m := NewMatrix()
-	table := strangeRow(t, Key{Node: "all"}, 0, 2000).Table
+	r := strangeRow(t, Key{Node: "all"}, 1, 2000)
 	for i := range 1500 {
-		key := Key{Node: fmt.Sprint("node-", i)}
-		r := NewRow(Agent{Name: "agent-" + key.Node, Key: key, Boot: 1}, table)
-		r.Sequence, r.Interval = 1, time.Second
-		r.Seal()
-		if err := m.Put(r, "", epoch); err != nil {
+		r.Source.Node = fmt.Sprint("node-", i)
+		r.Source.Name = "agent-" + r.Source.Node
+		if err := r.send(m, epoch); err != nil {
 			t.Fatalf("agent %d: %v", i, err)
 		}
 	}
@@ -119,18 +82,18 @@ func TestMatrix_without_a_roster_takes_a_cluster_of_ordinary_size(t *testing.T) 
 
 // TestMatrix_evidence_is_booked_as_what_it_takes has strangers send evidence of which each byte is a record.
 func TestMatrix_evidence_is_booked_as_what_it_takes(t *testing.T) {
-	m, tables, codec := NewMatrix(), &Tables{}, NewCodec()
+	m, codec := NewMatrix(), NewCodec()
 	before := heap()
 	for i := range 150 {
 		row := strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 1)
 		row.Source.IPv4, row.Source.ProbePort, row.Source.GossipPort = netip.AddrFrom4([4]byte{10, 9, byte(i >> 8),
 			byte(i)}), 1, 2
 		row.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Addrs: make([]netip.Prefix, 65_000)}}})
-		read, err := codec.Decode(codec.Encode(nil, row, true), tables)
+		read, err := row.overTheWire(codec)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := m.Put(read, "", epoch); err != nil {
+		if _, err := m.Apply(read, "", epoch); err != nil {
 			t.Fatalf("row %d, whose paths have room: %v", i, err)
 		}
 	}
@@ -157,7 +120,7 @@ func TestMatrix_EvidencePoolKeepsSuspectsAndTheNewest(t *testing.T) {
 	c.put(suspect, epoch)
 	none, _ := NewTable(nil)
 	for i, m := range roster.Agents {
-		row := NewRow(m.Agent, none)
+		row := newSentRow(m.Agent, none)
 		row.Sequence, row.Interval, row.Evidence = 1, time.Minute, packed
 		c.put(row, epoch.Add(time.Duration(i+1)*time.Millisecond))
 	}
@@ -199,13 +162,13 @@ func TestMatrix_DetailPoolLeavesSomeForEveryRow(t *testing.T) {
 
 // TestRowsKeepNothingOfTheirMessage decodes a row and then others, for which the same buffer is used.
 func TestRowsKeepNothingOfTheirMessage(t *testing.T) {
-	c, codec, tables := newCluster(t, 20), NewCodec(), &Tables{}
+	c, codec := newCluster(t, 20), NewCodec()
 	sent := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil)
 	sent.Services = []probe.Service{
 		{Name: "dns", Kind: "dns-udp", Address: "10.96.0.10:53", State: probe.Failing, Detail: "refused"},
 	}
 	sent.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Name: "eth0"}}})
-	got, err := codec.Decode(codec.Encode(nil, sent, true), tables)
+	got, err := sent.overTheWire(codec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,17 +176,14 @@ func TestRowsKeepNothingOfTheirMessage(t *testing.T) {
 		row := c.row(other, nil, nil)
 		row.Services = []probe.Service{{Name: "xxx", Kind: "xxxxxxx", Address: "xxxxxxxxxxxxx", Detail: "xxxxxxx"}}
 		row.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Name: "xxxx"}}})
-		if _, err := codec.Decode(codec.Encode(nil, row, true), tables); err != nil {
+		if _, err := row.overTheWire(codec); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for col := 1; col < got.Table.Len(); col++ {
-		if got.Status(col) != sent.Status(col) {
-			t.Errorf("column %d: %+v, sent %+v", col, got.Status(col), sent.Status(col))
-		}
-	}
-	if got.Source != sent.Source || !slices.Equal(got.Services, sent.Services) ||
-		got.Evidence.Links()[0].Name != "eth0" {
+	want, head := updateOf(nil, sent), &got.Head
+	if !slices.Equal(got.Changes, want.Changes) || !slices.Equal(got.Details, want.Details) ||
+		head.Source != sent.Source || !slices.Equal(head.Services, sent.Services) ||
+		head.Evidence.Links()[0].Name != "eth0" {
 		t.Errorf("%+v\nsent %+v", got, sent)
 	}
 }

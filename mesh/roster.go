@@ -134,7 +134,7 @@ func NewRegistry(retain, leftRetain time.Duration) *Registry {
 		heard: map[string]time.Time{}, tombs: map[string]tomb{}, preferred: map[uint64]string{}}
 }
 
-// Alive admits a without a seal, as an old version sends it, and ignores a refusal.
+// Alive admits a without a seal, and ignores a refusal.
 func (r *Registry) Alive(a Agent, now time.Time) { r.Admit(a, Badge{}, false, now) }
 
 // Hint notes that somebody else knows a. Who is not known yet is taken in as dead: it is probed

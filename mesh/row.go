@@ -11,9 +11,8 @@ import (
 // Doubt says why an agent does not trust its own measurements. The bits travel on the wire.
 type Doubt = probe.Doubt
 
-// Row is what one agent says: the state of all its outgoing paths and what it heard from each
-// sender, column by column in the order of its table. The column of the agent itself says nothing.
-// A row is built by its agent and immutable from then on.
+// Row is what one agent says. As the head of an Update it has no table, paths or details. A matrix stores it with the
+// state of all outgoing paths and what was heard from each sender, in the order of its table, and never changes it.
 type Row struct {
 	Source Agent
 	// Sequence grows with every row of one Boot of the source.
@@ -49,97 +48,19 @@ type Row struct {
 	Evidence *evidence.Packed
 	// EvidenceAge is how long the agent has kept that to itself; 0 if it sends it at once.
 	EvidenceAge time.Duration
-	// planes holds the cells as the wire carries them, in each plane one byte of every column. Nothing is unpacked
-	// until somebody asks.
-	planes planes
-	// cells replaces planes in the rows that a matrix stores.
-	cells *cells
-}
-
-// planes are the parts of all cells of a row, see Cell and Heard.
-type planes [rowPlanes][]byte
-
-const (
-	statesPlane = 0
-	rttPlane    = 1 // and those behind it
-	lossPlane   = rttPlane + rttPlanes
-	heardPlane  = lossPlane + 1
-	rowPlanes   = heardPlane + 1
-)
-
-// planesOf are those that stand one behind the other in b, of n columns each.
-func planesOf(b []byte, n int) (p planes) {
-	for k := range p {
-		p[k] = b[k*n : (k+1)*n : (k+1)*n]
-	}
-	return p
+	cells       *cells
 }
 
 // MaxDetails bounds the details of one row: a node cut off from thousands would otherwise cost
 // the server gigabytes to repeat one fact. Cells beyond it still say state and loss.
 const MaxDetails = 1024
 
-// MaxDetails returns how many details a row of this table keeps: MaxDetails up to 2,500 destinations, 256 of 10,000.
-func (t *Table) MaxDetails() int {
-	const ofAllRows = 2500 * MaxDetails
-	return min(MaxDetails, ofAllRows/max(t.Len(), 1))
-}
-
-// NewRow returns an empty row with every path unknown; the caller fills it with Set and SetHeard
-// and then calls Seal.
-func NewRow(source Agent, table *Table) *Row {
-	return &Row{Source: source, Table: table, planes: planesOf(make([]byte, rowPlanes*table.Len()), table.Len())}
-}
-
-// Set states the probes of the path to the destination at index i.
-func (r *Row) Set(i int, status *[probe.Kinds]probe.Status) {
-	c := PackCell(status)
-	r.planes[statesPlane][i] = c.States
-	for p, v := range c.RTT[:keptTrips(r.Table.Len())] {
-		r.planes[rttPlane+p][i] = v
-	}
-	r.planes[lossPlane][i] = uint8(c.Loss)
-	if d, needed := PackDetail(uint32(i), status); needed && len(r.Details) < r.Table.MaxDetails() {
-		r.Details = append(r.Details, d)
-	}
-}
-
-// SetHeard states what was heard of the sender at index i.
-func (r *Row) SetHeard(i int, h *probe.Heard) {
-	packed := PackHeard(h)
-	r.planes[heardPlane][i] = uint8(packed)
-	if packed.healthy() || len(r.HeardDetails) >= r.Table.MaxDetails() {
-		return
-	}
-	r.HeardDetails = append(r.HeardDetails, PackHeardDetail(uint32(i), h))
-}
-
-func (h Heard) healthy() bool {
-	for k := probe.UDP; k <= probe.TCP; k++ {
-		if s := h.State(k); s == probe.HeardLossy || s == probe.HeardSilent {
-			return false
-		}
-	}
-	return true
-}
-
-// Seal sorts the details; the row must not be changed after it.
-func (r *Row) Seal() {
-	slices.SortFunc(r.Details, func(a, b Detail) int { return int(a.Dest) - int(b.Dest) })
-	slices.SortFunc(r.HeardDetails, func(a, b HeardDetail) int { return int(a.Sender) - int(b.Sender) })
-	for f := range Family(Families) {
-		if r.Table.families[f] > 0 && !r.Source.Addr(f).IsValid() {
-			r.forget(f)
-		}
-	}
-}
-
 // manyTrips is the number of columns beyond which a row keeps the round trips of udp alone: those of tcp and icmp would
 // take another 200 MB of the server of 5,000 nodes, and nearly always tell the same.
 const manyTrips = 8192
 
 // keptTrips is how many planes of round trips a row of so many columns has. Agents leave the others empty, which makes
-// a row a third as long; those of older agents are emptied when they arrive.
+// an update a third as long.
 func keptTrips(columns int) int {
 	if columns > manyTrips {
 		return 1
@@ -147,58 +68,11 @@ func keptTrips(columns int) int {
 	return rttPlanes
 }
 
-// settle copies the planes out of the buffer that they share with the rest of a message, so that it can be used again.
-func (r *Row) settle() {
-	for _, unkept := range r.planes[rttPlane+keptTrips(r.Table.Len()) : lossPlane] {
-		clear(unkept)
-	}
-	r.planes = planesOf(slices.Concat(r.planes[:]...), r.Table.Len())
-}
-
-// flat returns the planes, also of a row that a matrix stores.
-func (r *Row) flat() planes {
-	if r.cells == nil {
-		return r.planes
-	}
-	p := planesOf(make([]byte, rowPlanes*r.Table.Len()), r.Table.Len())
-	for i := range r.Table.Len() {
-		c := r.Cell(i)
-		p[statesPlane][i], p[lossPlane][i], p[heardPlane][i] = c.States, byte(c.Loss), byte(r.Heard(i))
-		for k, rtt := range c.RTT {
-			p[rttPlane+k][i] = rtt
-		}
-	}
-	return p
-}
-
-// forget makes unknown what the row says of paths in a family that its source does not have: there are none.
-func (r *Row) forget(f Family) {
-	for i := range r.Table.dests {
-		if r.Table.dests[i].Family == f {
-			r.planes[statesPlane][i] = 0
-		}
-	}
-}
-
 // Cell returns what the row says about the path to the destination at index i.
-func (r *Row) Cell(i int) Cell {
-	if r.cells != nil {
-		return r.cells.cell(i)
-	}
-	c := Cell{States: r.planes[statesPlane][i], Loss: probe.Loss(r.planes[lossPlane][i])}
-	for p := range c.RTT {
-		c.RTT[p] = r.planes[rttPlane+p][i]
-	}
-	return c
-}
+func (r *Row) Cell(i int) Cell { return r.cells.cell(i) }
 
 // Heard returns what the row says about the sender at index i.
-func (r *Row) Heard(i int) Heard {
-	if r.cells != nil {
-		return r.cells.heardAt(i)
-	}
-	return Heard(r.planes[heardPlane][i])
-}
+func (r *Row) Heard(i int) Heard { return r.cells.heardAt(i) }
 
 // Detail returns the detail of the path to the destination at index i, or nil.
 func (r *Row) Detail(i int) *Detail {

@@ -78,7 +78,7 @@ func findSeal(meta []byte) []byte {
 type Proof uint8
 
 const (
-	// Bare members carry no key: they run an old version, or altered what they copied.
+	// Bare members carry no key: they are known only from a server, or their seal is missing or altered.
 	Bare Proof = iota
 	// Keyed members sign with a key that no known authority has certified for their name.
 	Keyed

@@ -152,23 +152,3 @@ func (s *slots) reclassify(now []class) (was []class, changed []int) {
 	}
 	return was, changed
 }
-
-// tableSlots has the slot of each column of a table, or -1. It holds for one version of one matrix's slots.
-type tableSlots struct {
-	owner   *slots
-	version uint64
-	slots   []int32
-}
-
-// ofTable returns the slot of each column of a table, or -1. The table remembers them: thousands of rows share it.
-func (s *slots) ofTable(t *Table) []int32 {
-	if known := t.slots.Load(); known != nil && known.owner == s && known.version == s.version {
-		return known.slots
-	}
-	list := make([]int32, t.Len())
-	for col, d := range t.dests {
-		list[col] = s.request(d.DestID())
-	}
-	t.slots.Store(&tableSlots{s, s.version, list})
-	return list
-}

@@ -9,40 +9,11 @@ import (
 	"netchecker/probe"
 )
 
-// Put takes in a row that arrived at now, directly (via is "") or relayed by the agent via names.
-// A row older than the one already there is refused; one of another run of the agent is taken
-// when it started later or is known by another name, or when the earlier one is stale. ErrNoRoom is
-// for rows beyond what the roster has room for.
-func (m *Matrix) Put(row *Row, via string, now time.Time) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	old := m.entries[row.Source.Key]
-	e, err := m.admit(row, old, via, now)
-	if err != nil {
-		return err
-	}
-	e.width = row.Table.Len()
-	slotOf, c := m.slots.ofTable(row.Table), &e.cells
-	from, kept := row.flat(), m.openFull(c)
-	for col, slot := range slotOf {
-		if slot < 0 {
-			continue
-		}
-		m.draft.set(slot, from[statesPlane][col], probe.Loss(from[lossPlane][col]), Heard(from[heardPlane][col]))
-		for p, rtt := range c.rtt[:kept] {
-			rtt.fill(int(slot), from[rttPlane+p][col])
-		}
-	}
-	m.draft.commit(c, e.tally, &m.slots, row.Source.ID())
-	room := m.detailRoom(old)
-	e.row.Details = bySlot(row.Details, room, func(d Detail) (Detail, int32) { return d, slotOf[d.Dest] })
-	e.row.HeardDetails = bySlot(row.HeardDetails, room,
-		func(d HeardDetail) (HeardDetail, int32) { return d, slotOf[d.Sender] })
-	m.store(old, e)
-	return nil
-}
-
-// Apply takes in an update as Put takes a row. A delta needs the row that it is based on, or the error is ErrNoBase.
+// Apply takes in an update that arrived at now, directly (via is "") or relayed by the agent that via names. One that
+// is older than the stored row is refused. One of another run of the agent is taken if that run started later, or if
+// the stored row is stale. A delta needs the row that it is based on, or the error is ErrNoBase. ErrNoRoom is for
+// agents beyond what the roster has room for.
+//
 // inSync reports whether the stored row now has the digest of the update; if not, the agent should send a full one.
 func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err error) {
 	m.mu.Lock()
@@ -89,15 +60,6 @@ func (m *Matrix) cacheLocalStates(e *entry) {
 			states.cached[n] = uint32(slot+1)<<8 | uint32(states.at(int(slot)))
 		}
 	}
-}
-
-// openFull begins to replace all cells of a row. It returns how many planes of round trips they have.
-func (m *Matrix) openFull(c *cells) (kept int) {
-	kept = keptTrips(m.slots.members)
-	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
-	c.growRTT(kept, len(m.slots.ids))
-	m.draft.open(c, &m.slots, true)
-	return kept
 }
 
 // storeTrips applies the round trips of an update's changes and outcomes. They go where the old ones are, or each view
@@ -164,7 +126,7 @@ func (m *Matrix) changeCells(e *entry, u *Update) bool {
 func (m *Matrix) admit(head *Row, old *entry, via string, now time.Time) (*entry, error) {
 	e := &entry{row: *head, received: now, first: now, via: via,
 		evidence: head.Evidence, evidenceAt: now.Add(-head.EvidenceAge)}
-	e.row.planes, e.row.cells, e.row.Table = planes{}, &e.cells, m.table
+	e.row.cells, e.row.Table = &e.cells, m.table
 	if old == nil {
 		e.tally = &tally{}
 		return e, m.reserve(nil, e)

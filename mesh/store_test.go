@@ -3,7 +3,6 @@ package mesh
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -13,48 +12,11 @@ import (
 	"netchecker/probe"
 )
 
-// changesOf returns the columns of a row as an update has them, and their digest.
-func changesOf(row *Row) (out map[DestID]Change, digest uint64) {
-	out = map[DestID]Change{}
-	for col, d := range row.Table.dests {
-		c := Change{d.DestID(), row.Cell(col), row.Heard(col)}
-		out[c.Dest], digest = c, digest+c.Digest()
-	}
-	return out, digest
-}
-
-// updateOf returns the update that leads from one row to the next; a full one if base is nil.
-func updateOf(base, row *Row) *Update {
-	u := &Update{Head: *row}
-	u.Head.Table, u.Head.planes, u.Head.Details, u.Head.HeardDetails = nil, planes{}, nil, nil
-	var now map[DestID]Change
-	now, u.Digest = changesOf(row)
-	if base != nil {
-		u.Base = base.Sequence
-		before, _ := changesOf(base)
-		for id, old := range before {
-			if c, isKept := now[id]; !isKept {
-				now[id] = Change{Dest: id}
-			} else if c == old {
-				delete(now, id)
-			}
-		}
-	}
-	u.Changes = slices.SortedFunc(maps.Values(now), func(a, b Change) int { return a.Dest.Compare(b.Dest) })
-	for _, d := range row.Details {
-		u.Details = append(u.Details, DestDetail{row.Table.Dest(int(d.Dest)).DestID(), d})
-	}
-	for _, d := range row.HeardDetails {
-		u.HeardDetails = append(u.HeardDetails, DestHeardDetail{row.Table.Dest(int(d.Sender)).DestID(), d})
-	}
-	return u
-}
-
 // model is what a matrix should say: the last row of each agent, as it was sent.
-type model map[Key]*Row
+type model map[Key]*sentRow
 
 // column returns the row that counts for the path from agent i to agent j, and the path's column; nil if there is none.
-func (m model) column(v *View, i, j int, f Family) (*Row, int) {
+func (m model) column(v *View, i, j int, f Family) (*sentRow, int) {
 	if v.reports[i] != Reporting || v.reports[j] == ReportLeft {
 		return nil, 0
 	}
@@ -75,14 +37,13 @@ func (m model) refs(t *testing.T, v *View) (out []Ref) {
 			}
 			ref := Ref{int32(i), int32(place), probe.Unknown}
 			if row, col := m.column(v, i, j, f); row != nil {
-				if s := row.Cell(col).State(); row.Doubt == 0 || s < probe.Degraded {
+				if s := row.columns[col].Cell.State(); row.Doubt == 0 || s < probe.Degraded {
 					ref.State = s
 				}
 				stored, _ := v.RowOf(i)
 				slot, _ := stored.Table.Find(row.Table.Dest(col))
-				if v.PlacesOf(i)[slot] != uint32(place) || stored.Heard(slot) != row.Heard(col) ||
-					row.Cell(col).States != 0 && stored.Status(slot) != row.Status(col) {
-					t.Errorf("%v: stored %+v, sent %+v", ref, stored.Status(slot), row.Status(col))
+				if v.PlacesOf(i)[slot] != uint32(place) || !row.isStoredAs(col, stored, slot) {
+					t.Errorf("%v: stored %+v, sent %+v", ref, stored.Status(slot), row.columns[col])
 				}
 			}
 			out = append(out, ref)
@@ -160,7 +121,7 @@ func (c *cluster) reshuffle(rng *rand.Rand, first int, now time.Time) {
 	}
 }
 
-func (c *cluster) randomRow(rng *rand.Rand, a Agent) *Row {
+func (c *cluster) randomRow(rng *rand.Rand, a Agent) *sentRow {
 	if a.IPv4.IsValid() && rng.IntN(6) == 0 {
 		a.IPv6 = netip.Addr{} // it has lost one that its roster still shows
 	}
@@ -177,13 +138,9 @@ func (c *cluster) randomRow(rng *rand.Rand, a Agent) *Row {
 	return row
 }
 
-// send delivers a row whole, as a full update or as a delta, and mends a wrong digest as an agent would.
-func (c *cluster) send(rng *rand.Rand, last, row *Row, now time.Time) (isDelta bool) {
-	switch rng.IntN(4) {
-	case 0:
-		c.put(row, now)
-		return false
-	case 1:
+// send delivers a row as a full update or as a delta, and mends a wrong digest as an agent would.
+func (c *cluster) send(rng *rand.Rand, last, row *sentRow, now time.Time) (isDelta bool) {
+	if rng.IntN(3) == 0 {
 		last = nil
 	}
 	inSync, err := c.matrix.Apply(updateOf(last, row), "", now)
@@ -280,8 +237,8 @@ func TestMatrix_OutcomesRenewRoundTripsAndNoState(t *testing.T) {
 		t.Fatal(err)
 	}
 	p, _ := c.matrix.View(epoch).PathBetween(0, 3, IPv4)
-	if udp := first.Status(3)[probe.UDP]; p.State != probe.OK || p.Probes[probe.TCP].RTT != unpackRTT(99) ||
-		p.Probes[probe.UDP].RTT != udp.RTT {
+	if p.State != probe.OK || p.Probes[probe.TCP].RTT != unpackRTT(99) ||
+		p.Probes[probe.UDP].RTT != unpackRTT(first.columns[3].Cell.RTT[0]) {
 		t.Errorf("%+v", p)
 	}
 }
@@ -310,12 +267,15 @@ func TestMatrix_ChangeOfRosterCopiesNoCells(t *testing.T) {
 }
 
 // fiveThousand is a healthy mesh of 5,000 nodes, and the row that its agents have sent.
-func fiveThousand(b *testing.B) (*cluster, *Row) {
+func fiveThousand(b *testing.B) (*cluster, *sentRow) {
 	c := newCluster(b, 5000)
 	sample := c.row(testAgent(0, Pod, 0), nil, nil)
 	sample.Interval = time.Minute
-	for _, sample.Source = range c.agents {
-		c.put(sample, epoch)
+	u := updateOf(nil, sample)
+	for _, u.Head.Source = range c.agents {
+		if _, err := c.matrix.Apply(u, "", epoch); err != nil {
+			b.Fatal(err)
+		}
 	}
 	return c, sample
 }
@@ -327,12 +287,6 @@ func BenchmarkMatrix(b *testing.B) {
 		row.Sequence++
 		row.Source = c.agents[int(row.Sequence)%len(c.agents)]
 	}
-	b.Run("Put", func(b *testing.B) {
-		for b.Loop() {
-			next()
-			c.put(row, epoch)
-		}
-	})
 	for _, changes := range []int{0, 1, 400, c.table.Len()} {
 		u := &Update{Base: 1}
 		for i := range 400 {
@@ -350,7 +304,7 @@ func BenchmarkMatrix(b *testing.B) {
 		b.Run(fmt.Sprint("Apply-", changes), func(b *testing.B) {
 			for b.Loop() {
 				next()
-				u.Head = *row
+				u.Head = row.Row
 				if _, err := c.matrix.Apply(u, "", epoch); err != nil {
 					b.Fatal(err)
 				}

@@ -67,14 +67,9 @@ func TestTripsRememberWhatCameBackAndWhatDidNot(t *testing.T) {
 
 // TestNoAgentHasARoundTripToItself has the neighbours in the table of some agents fail.
 func TestNoAgentHasARoundTripToItself(t *testing.T) {
-	c, trips, codec, tables := newCluster(t, 3), &Trips{}, NewCodec(), &Tables{}
+	c, trips := newCluster(t, 3), &Trips{}
 	for _, a := range c.agents {
-		row, err := codec.Decode(codec.Encode(nil,
-			c.row(a, func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil), true), tables)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.put(row, epoch)
+		c.put(c.row(a, func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil), epoch)
 	}
 	trips.Take(c.matrix.View(epoch))
 	for n := 1; n <= c.n; n++ {

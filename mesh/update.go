@@ -52,7 +52,7 @@ type Update struct {
 	// as the server allowed.
 	Details      []DestDetail
 	HeardDetails []DestHeardDetail
-	// Tally is empty in the updates of agents before release 2.2.0.
+	// Tally counts the regular probes since the last update.
 	Tally Tally
 
 	positions positions
@@ -145,10 +145,4 @@ func PackHeardDetail(sender uint32, h *probe.Heard) HeardDetail {
 		Sender: sender, Boot: h.Boot, Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, BadFlows: h.BadFlows,
 		AgeMillis: ageMillis(h.Age), otherSource: h.OtherSource.As16(), isAlwaysOther: h.IsAlwaysOther,
 	}
-}
-
-// RowOf is NewRow with the fields of a head.
-func RowOf(head Row, table *Table) *Row {
-	head.Table, head.planes = table, NewRow(head.Source, table).planes
-	return &head
 }

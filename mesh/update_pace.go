@@ -33,8 +33,8 @@ func DetailsFor(agents int) int {
 	return min(max(total/max(agents, 1), least), MaxDetails)
 }
 
-// Ack is a server's answer to an update. In the answer to a row it asks for a full update, which shows that the server
-// accepts them. What does not restrict the agent is left out, so that small meshes send next to nothing more.
+// Ack is a server's answer to an update. What does not restrict the agent is left out, so that small meshes send next
+// to nothing more.
 type Ack struct {
 	// Sequence is that of the update if it was applied, else 0.
 	Sequence uint64 `json:"sequence,omitempty"`

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -168,19 +167,16 @@ func (v *View) PlacesOf(i int) []uint32 {
 const (
 	// fewUnasked is how many paths an agent may not have asked yet while it still counts as one that knows them.
 	fewUnasked = 64
-	// longestWait is how long an agent that is new may take to hear of all others.
-	longestWait = time.Minute
 )
 
 // IsNew reports whether agent i is still asking its paths for the first time, which takes one Row.Turn, and longer when
-// something is wrong or it hears of the others little by little: it knows a random part of them.
+// something is wrong: it knows a random part of them.
 func (v *View) IsNew(i int) bool {
 	e := v.entries[i]
 	if e == nil || v.dests == 0 {
 		return false
 	}
-	turnOfAll := e.row.Turn * time.Duration(v.dests) / time.Duration(cmp.Or(e.width, v.dests))
-	if !e.received.Before(e.first.Add(2 * min(turnOfAll, max(e.row.Turn, longestWait)))) {
+	if !e.received.Before(e.first.Add(2 * e.row.Turn)) {
 		return false
 	}
 	unknown := v.CountBad(i)
@@ -219,8 +215,9 @@ func (v *View) LacksOf(i int) []uint32 {
 // QuietOf calls yield with the paths from agent i that are ok although a probe that never decides, icmp,
 // is not. A row with more trouble than its details hold is skipped: what is said of icmp there is no news.
 func (v *View) QuietOf(i int, yield func(to int, f Family, states uint8)) {
+	const inAllRows = 2500 * MaxDetails
 	e := v.entries[i]
-	if e == nil || len(e.row.Details) >= e.row.Table.MaxDetails() {
+	if e == nil || len(e.row.Details) >= min(MaxDetails, inAllRows/max(e.row.Table.Len(), 1)) {
 		return
 	}
 	if len(e.row.Details) <= e.cells.broken { // every detail is of a path that is not ok

@@ -124,9 +124,9 @@ type Vote struct {
 // IsSampled reports whether agents have more paths than Votes returns.
 func (v *View) IsSampled() bool { return v.dests > SampleSize }
 
-// SendsUpdates reports whether agent i sends updates and the server has not put it off. Such an agent reports within
-// seconds when it is cut off from many peers.
-func (v *View) SendsUpdates(i int) bool {
+// IsPrompt reports whether agent i has a row and the server has not put it off. Such an agent reports within seconds
+// when it is cut off from many peers.
+func (v *View) IsPrompt(i int) bool {
 	e := v.entries[i]
 	return e != nil && e.outcomes != nil && !e.postponed.After(e.received)
 }
@@ -281,8 +281,8 @@ func (v *View) Turn() time.Duration {
 	return turns[len(turns)/2]
 }
 
-// LastLoss returns when a bad path of this view last lost a probe, or had a slow one. Agents before release 2.1.0 do
-// not say, and their rows count as one turn old.
+// LastLoss returns when a bad path of this view last lost a probe, or had a slow one. Without a detail that says so, it
+// is up to one turn ago.
 func (v *View) LastLoss(p *Path) (last time.Time) {
 	i, _ := v.Find(p.Source)
 	j, _ := v.Find(p.Destination)

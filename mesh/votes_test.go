@@ -34,12 +34,12 @@ func newBallot(t *testing.T) *ballot {
 		t.Fatal(err)
 	}
 	for _, a := range b.agents {
-		row := NewRow(a.Agent, table)
+		row := newSentRow(a.Agent, table)
 		row.Sequence, row.Interval = 1, time.Minute
 		for col := range table.Len() {
-			row.Set(col, &[probe.Kinds]probe.Status{{State: probe.OK}})
+			row.set(col, &[probe.Kinds]probe.Status{{State: probe.OK}})
 		}
-		if err := b.Put(row, "", b.now); err != nil {
+		if err := row.send(b.Matrix, b.now); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,7 +1,5 @@
 package probe
 
-import "strings"
-
 // Reason is what an application check has observed, where State and Code cannot express it. Rules read it instead of
 // the Detail.
 type Reason uint8
@@ -32,20 +30,7 @@ var podDefects = map[Reason]PodDefect{
 // PodDefect returns the name of a local pod's defect, or "" for another reason.
 func (r Reason) PodDefect() PodDefect { return podDefects[r] }
 
-// ReadReleasedDetail sets Reason and HasWorked in a result of release 2.1.0, which sent them only as text.
-func (s *Service) ReadReleasedDetail() {
-	if s.Name != CheckLocalPods || s.State != Failing {
-		return
-	}
-	name, _ := ParsePodDefect(s.Detail)
-	for reason, defect := range podDefects {
-		if defect == name {
-			s.Reason, s.HasWorked = reason, strings.HasSuffix(s.Detail, UnlikeBefore)
-		}
-	}
-}
-
-// PodDefect begins the Detail of a failing CheckLocalPods. Servers of release 2.1.0 read it from there.
+// PodDefect begins the Detail of a failing CheckLocalPods.
 type PodDefect string
 
 // The defects.
@@ -64,12 +49,6 @@ const UnlikeBefore = ", unlike before"
 
 // Describe returns the Detail for a defect and what was observed.
 func (d PodDefect) Describe(observed string) string { return string(d) + ": " + observed }
-
-// ParsePodDefect is the inverse of PodDefect.Describe.
-func ParsePodDefect(detail string) (d PodDefect, observed string) {
-	name, observed, _ := strings.Cut(detail, ": ")
-	return PodDefect(name), observed
-}
 
 // WithoutBranchPods is the detail of an ok CheckLocalPods on a node with pods that it cannot judge.
 const WithoutBranchPods = "pods with security groups of their own are not checked"

@@ -24,8 +24,7 @@ const (
 	// TypeNotice answers a well-formed request whose key the responder does not hold. It cannot be
 	// verified by the sender; it is believed for the cookie it echoes, and can only make a path unknown.
 	TypeNotice PacketType = 3
-	// TypeBurst asks for an answer as part of an experiment. It has no sequence number, and agents before 2.1.0 drop
-	// it.
+	// TypeBurst asks for an answer as part of an experiment. It has no sequence number.
 	TypeBurst PacketType = 4
 )
 
@@ -45,8 +44,8 @@ type Packet struct {
 	Responder     uint64 // in a request the identity that is expected to answer, in a reply the one that does
 	ResponderBoot uint64
 	Warns         uint64  // in a request: a destination to which the sender's path has gone bad, 0 for none
-	Recheck       Recheck // in a request: what it asks for with Warns; older agents send 0 and ignore it
-	IsPadded      bool    // in a request: its padding follows from the cookie; older agents send zeros
+	Recheck       Recheck // in a request: what it asks for with Warns
+	IsPadded      bool    // in a request: its padding follows from the cookie
 	Received      uint64  // bit i: the udp sequence Highest-i of this sender arrived
 	Highest       uint32  // highest udp sequence that arrived from this sender
 	Hold          uint32  // ns between the kernel's receive stamp and the reply's departure, one clock

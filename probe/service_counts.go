@@ -3,7 +3,7 @@ package probe
 import "time"
 
 // ServiceCounts are the running totals of an agent's regular probes of one service. They leave out confirmations, and
-// probes during which the agent did not run. Agents before release 2.2.0 count nothing.
+// probes during which the agent did not run.
 type ServiceCounts struct {
 	// Sent counts the probes that have ended, and Lost those of them that failed.
 	Sent, Lost uint32

@@ -91,8 +91,6 @@ type server struct {
 	ackedBy string
 	// certificate is what was last wrong with the server's.
 	certificate string
-	// signedLast is when the last answer came that the server had signed.
-	signedLast time.Time
 
 	session
 	enrolment
@@ -176,18 +174,6 @@ func (w Way) String() string {
 	return "via " + w.Via
 }
 
-// PostRow posts an encoded row, with its own sequence number, to the server at host:port, through
-// one of the peers (host:port of their probe port, best first) when the direct way is broken. roster
-// is the version that this server's last answer told, 0 at first.
-//
-// errors.Is tells mesh.ErrUnknownTable: encode the row with its table and post it again; and
-// ErrNoRows: nothing was posted, the server takes reports only. ctx bounds it all.
-func (c *Client) PostRow(
-	ctx context.Context, to string, peers []string, sequence uint64, row []byte, roster uint64,
-) (*wire.RowAnswer, Way, error) {
-	return c.postRow(ctx, &message{server: to, body: row, roster: roster}, sequence, peers)
-}
-
 func (c *Client) postRow(
 	ctx context.Context, m *message, sequence uint64, peers []string,
 ) (*wire.RowAnswer, Way, error) {
@@ -206,7 +192,7 @@ func (c *Client) postRow(
 		if err := json.Unmarshal(a.body, out); err != nil {
 			return nil, way, fmt.Errorf("row to %q: answer: %w", to, err)
 		}
-		session, _ := wire.ParseSession(a.session) // none of an old server, or without keys
+		session, _ := wire.ParseSession(a.session) // there is none without keys
 		out.Authentic, out.Session = a.authentic, session.Start()
 		return out, way, nil
 	case http.StatusConflict:
@@ -218,7 +204,7 @@ func (c *Client) postRow(
 	return nil, way, fmt.Errorf("row to %q: %w", to, refusalOf(a, way))
 }
 
-// PostReport posts a report, an api.Report as JSON, with its own sequence number, like PostRow. A
+// PostReport posts a report, an api.Report as JSON, with its own sequence number, like PostUpdate. A
 // server whose disk is full has it in memory (202), which is as much as an agent can wish for.
 func (c *Client) PostReport(
 	ctx context.Context, to string, peers []string, sequence uint64, report []byte,

@@ -26,6 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/test/support/leak"
+	"netchecker/test/support/model"
 	"netchecker/test/support/overlap"
 	"netchecker/test/support/stall"
 )
@@ -108,7 +109,7 @@ func newPeer(t *testing.T, node string, servers ...string) (*client.Relay, strin
 	return r, listen(t, mux)
 }
 
-func newRow(t *testing.T, sequence uint64) *mesh.Row {
+func newRow(t *testing.T, sequence uint64) *model.Row {
 	t.Helper()
 	self := mesh.Agent{
 		Name: "agent-pod-1", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.244.1.2"), Boot: 1000,
@@ -117,11 +118,16 @@ func newRow(t *testing.T, sequence uint64) *mesh.Row {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := mesh.NewRow(self, table)
+	r := model.NewRow(self, table)
 	r.Sequence, r.Interval = sequence, time.Second
 	r.Set(1, &[probe.Kinds]probe.Status{{State: probe.OK}})
-	r.Seal()
 	return r
+}
+
+// withUnknownIndex returns an update that names an index which no server has.
+func withUnknownIndex(t *testing.T) []byte {
+	row := newRow(t, 1)
+	return codec.EncodeUpdate(nil, row.Update(), mesh.IndexOf(&mesh.Roster{Agents: []mesh.Member{{Agent: row.Source}}}))
 }
 
 func post(
@@ -130,7 +136,7 @@ func post(
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	return c.PostRow(ctx, to, peers, sequence, codec.Encode(nil, newRow(t, sequence), true), 0)
+	return c.PostUpdate(ctx, to, peers, newRow(t, sequence).Update(), nil, 0)
 }
 
 // breakWay makes connections from c to one address hang, or fail at once.
@@ -153,9 +159,8 @@ func breakWay(t *testing.T, c *client.Client, to string, hang bool) (mend func()
 func TestARowGoesDirectlyAndBringsAnAnswer(t *testing.T) {
 	s, at := newServer(t)
 	c := newClient(t)
-	short := codec.Encode(nil, newRow(t, 1), false)
-	if _, _, err := c.PostRow(t.Context(), at, nil, 1, short, 0); !errors.Is(err, mesh.ErrUnknownTable) {
-		t.Fatalf("a table the server has not seen: %v", err)
+	if err := c.PostBody(t.Context(), at, nil, 1, withUnknownIndex(t)); !errors.Is(err, mesh.ErrUnknownTable) {
+		t.Fatalf("an index the server has not seen: %v", err)
 	}
 	answer, way, err := post(t, c, at, nil, 1)
 	if err != nil || way.Via != "" || answer.Roster.Version == 0 || answer.State == "" {
@@ -289,7 +294,7 @@ func TestAWayThatAcknowledgesAndNeverAnswersIsGoneAroundInTheEnd(t *testing.T) {
 	busy := 0
 	for sequence := uint64(1); c.Timeouts(at) < 3; sequence++ { // a starved machine may not even send one in time
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(sequence)*300*time.Millisecond)
-		_, _, err := c.PostRow(ctx, at, nil, sequence, []byte("x"), 0)
+		err := c.PostBody(ctx, at, nil, sequence, []byte("x"))
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) || sequence == 20 {
 			t.Fatal(err)
@@ -450,7 +455,7 @@ func TestTheCallEndsWithItsContextWhateverHangs(t *testing.T) {
 	c := newClient(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	_, _, err := c.PostRow(ctx, hole, []string{hole, hole}, 1, []byte("x"), 0)
+	err := c.PostBody(ctx, hole, []string{hole, hole}, 1, []byte("x"))
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v", err)
 	}
@@ -571,8 +576,8 @@ func TestARelayPassesTheServersVerdictOn(t *testing.T) {
 	}
 	c := newClient(t)
 	breakWay(t, c, at, false)
-	if _, _, err := c.PostRow(t.Context(), at, []string{peer},
-		1, codec.Encode(nil, newRow(t, 1), false), 0); !errors.Is(err, mesh.ErrUnknownTable) {
+	err = c.PostBody(t.Context(), at, []string{peer}, 1, withUnknownIndex(t))
+	if !errors.Is(err, mesh.ErrUnknownTable) {
 		t.Errorf("%v", err)
 	}
 }

@@ -69,12 +69,13 @@ func (c *Client) EnrolsIn(to string) (wait time.Duration) {
 // Client is what a relay posts with.
 func (r *Relay) Client() *Client { return r.cfg.Client }
 
-// SignedBefore puts a server's last signed answer into the past.
-func (c *Client) SignedBefore(to string, d time.Duration) {
-	c.learn(to, func(s *server) { s.signedLast = time.Now().Add(-d) })
-}
-
 // LastRelay has a server be cut off, and a peer have relayed to it last.
 func (c *Client) LastRelay(to, peer string) {
 	c.learn(to, func(s *server) { s.peer, s.directAfter = peer, time.Now().Add(time.Minute) })
+}
+
+// PostBody posts any bytes as an update, and does not repeat it without its index.
+func (c *Client) PostBody(ctx context.Context, to string, peers []string, sequence uint64, body []byte) error {
+	_, _, err := c.postRow(ctx, &message{server: to, body: body}, sequence, peers)
+	return err
 }

@@ -135,8 +135,8 @@ func (c *Client) closeStale(to string) {
 	}
 }
 
-// settleFor has an answer believed that nobody signed, since no way brought a better one: it may be of a server of an
-// old version. If others brought such answers as well, the next message need not go all ways.
+// settleFor has an answer believed that nobody signed, since no way brought a better one: it may be of a server without
+// keys. If others brought such answers as well, the next message need not go all ways.
 func (c *Client) settleFor(to string, errs []error) {
 	forged := 0
 	for _, err := range errs {

@@ -5,7 +5,6 @@ import (
 	"math"
 	"net/http"
 	"strconv"
-	"time"
 
 	"netchecker/api/wire"
 	"netchecker/mesh"
@@ -17,19 +16,11 @@ type session struct {
 	now wire.Session
 	// owner signs in place of Config.Private for this run of the server; nil until it has shown its key.
 	owner *wire.OwnerMAC
-	// oldUntil is until when a server that names no session is taken for one that knows version 1 alone.
-	oldUntil time.Time
 }
 
-const (
-	// maxSignings is how often one message is signed: for a session that is not known, for a boot that is
-	// too low, and once more for a server that restarts just then. The next row says everything anew.
-	maxSignings = 4
-	// retryVersion is how often an old server is asked whether it knows version 2 by now.
-	retryVersion = time.Minute
-	// forgetSigned is how long a server that signed its answers is expected to sign them.
-	forgetSigned = 5 * time.Minute
-)
+// maxSignings is how often one message is signed: for a session that is not known, for a boot that is too low, and once
+// more for a server that restarts just then. The next update says everything anew.
+const maxSignings = 4
 
 // exchange signs a message and posts it, again where the server says how it is to be signed.
 func (c *Client) exchange(
@@ -40,9 +31,6 @@ func (c *Client) exchange(
 		s := c.sign(m, sequence, held)
 		if a, way, err = c.post(ctx, m, peers); err != nil {
 			break
-		}
-		if a.authentic {
-			c.learn(m.server, func(s *server) { s.signedLast = time.Now() })
 		}
 		if held == nil || held.keys == nil || a.isDoubtful || !c.resign(m.server, a, s) {
 			break
@@ -64,15 +52,11 @@ func (c *Client) sign(m *message, sequence uint64, held *credential) (s wire.Sig
 	var known session
 	var boot uint64
 	c.learn(m.server, func(s *server) { known, boot = s.session, c.boot })
-	if time.Now().Before(known.oldUntil) {
-		s = held.keys.Sign(m.purpose, c.cfg.Name, c.cfg.Boot, sequence, m.body)
-	} else {
-		s = held.keys.SignFor(known.now, m.purpose, c.cfg.Name, boot, sequence, m.body)
-	}
+	s = held.keys.SignFor(known.now, m.purpose, c.cfg.Name, boot, sequence, m.body)
 	s.Agent, s.UID = held.agent, held.uid
 	m.signature = s.String()
 	switch {
-	case c.cfg.Private == nil || s.Version != 2 || held.uid != "":
+	case c.cfg.Private == nil || held.uid != "":
 	case known.owner != nil:
 		m.owner = known.owner.Sign(m.purpose, m.signature)
 	default:
@@ -101,15 +85,12 @@ func settles(status int) bool {
 }
 
 // isDoubtful reports whether a relay may have answered in the server's place: one that has named a session signs its
-// answers to what it has verified. One that has not done so for long may have been replaced by an older version.
+// answers to what it has verified.
 func (c *Client) isDoubtful(m *message, a *answer) (doubtful bool) {
 	if m.isProven == nil || a.authentic {
 		return false
 	}
-	c.learn(m.server, func(s *server) {
-		isOld := !s.signedLast.IsZero() && time.Since(s.signedLast) > forgetSigned
-		doubtful = s.session.now != wire.Session{} && !isOld
-	})
+	c.learn(m.server, func(s *server) { doubtful = s.session.now != wire.Session{} })
 	return doubtful
 }
 
@@ -132,14 +113,11 @@ func (c *Client) resign(to string, a *answer, s wire.Signature) (again bool) {
 			known.owner = nil
 		}
 		switch {
-		case named && (s.Version == 1 || s.Session != now):
+		case named && s.Session != now:
 			known.session = session{now: now, owner: known.owner}
-			again = a.status == http.StatusConflict || s.Version == 1 && a.status == http.StatusForbidden
+			again = a.status == http.StatusConflict
 		case named && a.boot != "" && a.authentic:
 			again = c.raiseBoot(a.boot)
-		case !named && s.Version == 2 && (a.status == http.StatusUnauthorized || a.status == http.StatusBadRequest):
-			known.oldUntil = time.Now().Add(retryVersion)
-			again = true
 		}
 	})
 	return again

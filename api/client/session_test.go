@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"netchecker/api"
 	"netchecker/api/client"
@@ -20,12 +19,11 @@ import (
 	"netchecker/mesh"
 )
 
-// newSecretServer is a server that knows which agents sign in version 1.
-func newSecretServer(t *testing.T, signsOld func(string, uint64) bool) *api.Server {
+func newSecretServer(t *testing.T) *api.Server {
 	t.Helper()
 	s, err := api.New(api.Config{
 		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, MeshKeys: keys,
-		SignsOld: signsOld, Log: quiet,
+		Log: quiet,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +66,7 @@ func TestASessionThatChangesAllTheTimeEndsTheMessageAndNothingElse(t *testing.T)
 		asked.Add(1)
 		s := steady.Load()
 		if s == nil {
-			s = newSecretServer(t, nil)
+			s = newSecretServer(t)
 		}
 		s.Handler().ServeHTTP(w, r)
 	}))
@@ -76,106 +74,36 @@ func TestASessionThatChangesAllTheTimeEndsTheMessageAndNothingElse(t *testing.T)
 	if _, _, err := post(t, c, at, nil, 1); err == nil || asked.Load() > 4 {
 		t.Errorf("asked %d times, %v", asked.Load(), err)
 	}
-	steady.Store(newSecretServer(t, nil))
+	steady.Store(newSecretServer(t))
 	if answer, _, err := post(t, c, at, nil, 2); err != nil || !answer.Authentic {
 		t.Errorf("%+v %v", answer, err)
 	}
 }
 
-// newReplaced returns a server before sessions came and one of today that listen at one address, one at a time:
-// the one that now holds.
-func newReplaced(t *testing.T) (old, upgraded *api.Server, now *atomic.Pointer[api.Server], at string) {
-	old, upgraded = newSecretServer(t, func(string, uint64) bool { return true }), newSecretServer(t, nil)
-	now = new(atomic.Pointer[api.Server])
-	at = listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s := now.Load()
-		if s == old {
-			if strings.HasPrefix(r.Header.Get(wire.SignatureHeader), "v2") {
-				w.WriteHeader(http.StatusUnauthorized)
-				io.WriteString(w, `{"error":"signature: want \"v1 BOOT SEQUENCE HEX\""}`)
-				return
-			}
-			w = &forgetful{w}
-		}
-		s.Handler().ServeHTTP(w, r)
-	}))
-	return old, upgraded, now, at
-}
-
-func TestAnOldServerGetsVersion1UntilItIsUpgraded(t *testing.T) {
-	old, upgraded, now, at := newReplaced(t)
-	now.Store(old)
-	c := newClient(t, withPrivate(t))
-	for sequence := uint64(1); sequence < 4; sequence++ {
-		if answer, _, err := post(t, c, at, nil, sequence); err != nil || answer.Authentic {
-			t.Fatalf("%+v %v", answer, err)
-		}
-	}
-	if in := old.Rows(); in.Accepted != 3 {
-		t.Errorf("%+v", in)
-	}
-	now.Store(upgraded)
-	for sequence := uint64(4); sequence < 7; sequence++ {
-		if answer, _, err := post(t, c, at, nil, sequence); err != nil || !answer.Authentic {
-			t.Fatalf("%+v %v", answer, err)
-		}
-	}
-	if in := upgraded.Rows(); in.Accepted != 3 {
-		t.Errorf("%+v", in)
-	}
-}
-
-func TestRelayedRowsReachAServerThatWasRolledBack(t *testing.T) {
-	old, upgraded, now, at := newReplaced(t)
-	now.Store(upgraded)
-	_, honest := newPeer(t, "node2", at)
-	c := newClient(t, withPrivate(t))
-	breakWay(t, c, at, false)
-	if _, _, err := post(t, c, at, []string{honest}, 1); err != nil {
+// The agent posts directly, and has a peer that would relay.
+func TestPostUpdate_ReachesAServerThatLostItsKeysOnce(t *testing.T) {
+	keyless, err := api.New(api.Config{Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: quiet})
+	if err != nil {
 		t.Fatal(err)
 	}
-	now.Store(old)
-	if _, _, err := post(t, c, at, []string{honest}, 2); err == nil {
-		t.Error("an unsigned answer was believed right after a signed one")
-	}
-	c.SignedBefore(at, time.Hour)
-	for sequence := uint64(3); sequence < 6; sequence++ {
-		if _, _, err := post(t, c, at, []string{honest}, sequence); err != nil {
-			t.Errorf("row %d: %v", sequence, err)
-		}
-	}
-	if in := old.Rows(); in.Accepted < 3 {
-		t.Errorf("%+v", in)
-	}
-}
-
-// TestARolledBackServerGetsEachRowOnce lets one agent post directly, with a peer that would relay.
-func TestARolledBackServerGetsEachRowOnce(t *testing.T) {
-	old, upgraded, now, at := newReplaced(t)
-	now.Store(upgraded)
+	var current atomic.Pointer[api.Server]
+	current.Store(newSecretServer(t))
+	at := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		current.Load().Handler().ServeHTTP(w, r)
+	}))
 	peer, honest := newPeer(t, "node2", at)
 	c := newClient(t, withPrivate(t))
 	for sequence := uint64(1); sequence < 10; sequence++ {
 		if sequence == 3 {
-			now.Store(old)
+			current.Store(keyless)
 		}
 		if _, _, err := post(t, c, at, []string{honest}, sequence); err != nil {
-			t.Errorf("row %d: %v", sequence, err)
+			t.Errorf("update %d: %v", sequence, err)
 		}
 	}
-	if in := old.Rows(); in.Accepted != 7 || peer.Stats().Done > 1 {
+	if in := keyless.Rows(); in.Accepted != 7 || peer.Stats().Done > 1 {
 		t.Errorf("%+v, relayed %+v", in, peer.Stats())
 	}
-}
-
-// forgetful drops the headers that old servers do not send.
-type forgetful struct{ http.ResponseWriter }
-
-func (f *forgetful) WriteHeader(status int) {
-	for _, name := range []string{wire.SessionHeader, wire.AnswerHeader, wire.BootHeader} {
-		f.Header().Del(name)
-	}
-	f.ResponseWriter.WriteHeader(status)
 }
 
 // TestNothingThatAnybodySaysIsAuthentic has somebody without the key answer in a server's place.

@@ -4,15 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"netchecker/api/wire"
 	"netchecker/mesh"
 )
-
-// ErrNoUpdates says that the server cannot read updates. It gets rows until an answer asks for a full update.
-var ErrNoUpdates = errors.New("server does not accept updates")
 
 // ErrBusy says that a server was reached, and is too busy to accept the message or to answer in time.
 var ErrBusy = errors.New("server is busy")
@@ -24,8 +20,10 @@ const worthAGuess = 1024
 // leastTimeout is enough to try all relays.
 const leastTimeout = 4 * time.Second
 
-// PostUpdate encodes an update and posts it like PostRow. index is that of the agent's roster; it is used as far as the
-// server knows it. errors.Is tells ErrNoUpdates, ErrNoRows, ErrBusy, and mesh.ErrNoBase if the server has restarted.
+// PostUpdate posts an update to the server at host:port, through one of the peers (host:port of their probe port, best
+// first) when the direct way is broken. index is that of the agent's roster; it is used as far as the server knows it.
+// roster is the version that this server's last answer told, 0 at first. errors.Is tells ErrNoRows, ErrBusy, and
+// mesh.ErrNoBase if the server has restarted.
 //
 // ctx needs no deadline. PostUpdate waits until the next update is due, and twice as long after each that the server
 // got and did not answer: to give up would waste the server's work on it, and cost it another connection.
@@ -53,9 +51,6 @@ func (c *Client) PostUpdate(
 		used = nil
 		answer, way, err = post()
 	}
-	if refused, ok := errors.AsType[*refusal](err); ok && refused.status == http.StatusBadRequest {
-		return nil, way, fmt.Errorf("%w: %w", ErrNoUpdates, err)
-	}
 	if err != nil {
 		return nil, way, err
 	}
@@ -73,22 +68,21 @@ func (c *Client) PostUpdate(
 // refusal is the error of an answer with an error status.
 type refusal struct {
 	error
-	status int
-	after  time.Duration
+	after time.Duration
 }
 
 func refusalOf(a *answer, way Way) error {
 	if way.Via != "" { // a relay could silence the agent with a long wait
 		a.after = min(a.after, time.Second)
 	}
-	r := &refusal{a.err(), a.status, a.after}
+	r := &refusal{a.err(), a.after}
 	if a.after > 0 && a.authentic {
 		return fmt.Errorf("%w: %w", ErrBusy, r)
 	}
 	return r
 }
 
-// RetryAfter returns how long the server asked to be left alone, given the error of PostRow or PostUpdate; else 0.
+// RetryAfter returns how long the server asked to be left alone, given the error of PostUpdate; else 0.
 func RetryAfter(err error) time.Duration {
 	if refused, ok := errors.AsType[*refusal](err); ok {
 		return refused.after

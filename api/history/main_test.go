@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/test/support/locked"
+	"netchecker/test/support/model"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -101,7 +102,7 @@ func (w *world) pass(d time.Duration) {
 		if w.silent[a.Key] || w.life[a.Key] == mesh.Left {
 			continue
 		}
-		r := mesh.NewRow(a, w.table)
+		r := model.NewRow(a, w.table)
 		r.Sequence, r.Interval = w.row, time.Second
 		for i := range w.table.Len() {
 			to := w.table.Dest(i).Key
@@ -114,8 +115,7 @@ func (w *world) pass(d time.Duration) {
 			}
 			r.Set(i, &s)
 		}
-		r.Seal()
-		if err := w.matrix.Put(r, "", w.now); err != nil {
+		if err := r.Send(w.matrix, w.now); err != nil {
 			panic(err) // also in a child without a test
 		}
 	}

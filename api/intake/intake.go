@@ -1,8 +1,8 @@
-// Package intake accepts what agents post: it reads bodies within limits, decodes updates, rows and reports,
+// Package intake accepts what agents post: it reads bodies within limits, decodes updates and reports,
 // has package trust decide on their senders, and puts them into the matrix and the store. It sets the agents' pace.
 // It serves no reader, and does not decide itself who is believed.
 //
-// An update or row passes these steps (rows.go):
+// An update passes these steps (rows.go):
 //
 //  1. Gate.Admit checks signature, session, start time and sequence number, and keepPace the pace, before the body is
 //     read.
@@ -54,23 +54,20 @@ type Store interface {
 	Len() int
 }
 
-// Updates is the part of a *mesh.Matrix that takes updates.
-type Updates interface {
+// Matrix is the part of a *mesh.Matrix that takes updates.
+type Matrix interface {
 	Apply(u *mesh.Update, via string, now time.Time) (inSync bool, err error)
 	Postpone(source mesh.Key, now, until time.Time)
 }
 
 // Config says where messages go. Sighted may be nil.
 type Config struct {
-	Trust Trust
-	Store Store
-	// Matrix takes rows, and updates too if it implements Updates.
-	Matrix interface {
-		Put(row *mesh.Row, via string, now time.Time) error
-	}
+	Trust  Trust
+	Store  Store
+	Matrix Matrix
 	// Roster returns the agents whose number sets the pace, or nil.
 	Roster func() *mesh.Roster
-	// Answer makes the answer to the row or update in a message, whose agent has the version have of the roster.
+	// Answer makes the answer to the update in a message, whose agent has the version have of the roster.
 	Answer func(m *wire.Message, have uint64, now time.Time) wire.RowAnswer
 	// Sighted is told of every agent whose row shows it new or changed.
 	Sighted func(mesh.Agent)
@@ -88,12 +85,10 @@ type Config struct {
 
 // Intake accepts rows and reports. Any goroutine may use it.
 type Intake struct {
-	cfg    Config
-	log    *slog.Logger
-	codec  *mesh.Codec
-	tables mesh.Tables
+	cfg   Config
+	log   *slog.Logger
+	codec *mesh.Codec
 
-	updates  Updates // nil if the matrix takes none
 	indexes  mesh.Indexes
 	throttle throttle
 	senders  senders
@@ -119,14 +114,13 @@ func New(cfg Config) *Intake {
 	if cfg.Roster == nil {
 		cfg.Roster = func() *mesh.Roster { return nil }
 	}
-	updates, _ := cfg.Matrix.(Updates)
 	places := func() *guard.Places { return guard.NewPlaces(4*runtime.GOMAXPROCS(0), 0) }
 	return &Intake{cfg: cfg, log: cfg.Log, codec: mesh.NewCodec(), Bodies: guard.NewBodies(maxInFlight, bodyTime),
-		rowPlaces: places(), reportPlaces: places(), updates: updates,
+		rowPlaces: places(), reportPlaces: places(),
 		throttle: throttle{rate: mesh.UpdateRate}, senders: senders{byName: map[string]sender{}}}
 }
 
-// Rows counts the rows and updates that agents posted since the server started.
+// Rows counts the updates that agents posted since the server started.
 func (s *Intake) Rows() Counts { return s.rows.snapshot() }
 
 // Reports counts the reports that agents posted since the server started.

@@ -38,7 +38,7 @@ func (s *Intake) terms() terms {
 
 // keepPace refuses a message, before its body is read, if its agent ignores the pace or the server is behind.
 func (s *Intake) keepPace(c echo.Context, m *wire.Message, t *terms, queued time.Duration) error {
-	if m.IsCopy || m.Signed && !m.Verified { // anybody may have sent it
+	if m.IsCopy { // anybody may have sent it
 		return nil
 	}
 	now := s.cfg.Now()
@@ -63,9 +63,9 @@ func setRetryAfter(c echo.Context, wait time.Duration) {
 // postpone keeps an agent that was refused for load from counting as silent until it may send again.
 func (s *Intake) postpone(m *wire.Message, t *terms) {
 	known, ok := s.senders.get(m.Name)
-	if ok && s.updates != nil && !m.IsCopy && m.Signed == m.Verified {
+	if ok && !m.IsCopy {
 		now := s.cfg.Now()
-		s.updates.Postpone(known.source.Key, now, now.Add(t.ack.Pace().Latest))
+		s.cfg.Matrix.Postpone(known.source.Key, now, now.Add(t.ack.Pace().Latest))
 	}
 }
 

@@ -14,7 +14,11 @@ import (
 	"netchecker/mesh"
 )
 
-// PostRow takes an agent's update or row: POST /api/v1/agents/{name}/row. The query parameter roster is the
+// errWholeRow is that of an agent of the last release after a 400 or an unsigned answer. It posts no update until a
+// signed answer with status 200 asks for a full one.
+var errWholeRow = errors.New("a whole row in place of an update")
+
+// PostRow takes an agent's update: POST /api/v1/agents/{name}/row. The query parameter roster is the
 // version of the roster that the agent got last; without it the answer begins anew.
 func (s *Intake) PostRow(c echo.Context) error {
 	have := uint64(0)
@@ -27,6 +31,10 @@ func (s *Intake) PostRow(c echo.Context) error {
 	}
 	m, t := wire.Message{Purpose: wire.ForRow}, s.terms()
 	why, err := s.takeRow(c, &m, &t)
+	if errors.Is(err, errWholeRow) {
+		s.rows.refused[why].Add(1)
+		return s.answer(c, &m, wire.RowAnswer{Ack: mesh.Ack{Full: true}, Roster: wire.RosterChanges{Version: have}})
+	}
 	if err != nil && !errors.Is(err, wire.ErrDuplicate) {
 		if why == wire.Overloaded {
 			s.postpone(&m, &t)
@@ -38,17 +46,20 @@ func (s *Intake) PostRow(c echo.Context) error {
 	}
 	m.IsCopy = err != nil
 	answer := s.cfg.Answer(&m, have, s.cfg.Now())
-	if s.updates != nil {
-		answer.Ack = t.ack
-	}
+	answer.Ack = t.ack
 	if m.Update != nil {
 		answer.OwnerKey = s.cfg.Trust.OwnerKey(&m, c.Request().Header)
 	}
+	return s.answer(c, &m, answer)
+}
+
+// answer sends a signed answer.
+func (s *Intake) answer(c echo.Context, m *wire.Message, answer wire.RowAnswer) error {
 	body, err := json.Marshal(answer)
 	if err != nil {
 		return err
 	}
-	s.cfg.Trust.Sign(&m, c.Request().Header, c.Response().Header(), http.StatusOK, body)
+	s.cfg.Trust.Sign(m, c.Request().Header, c.Response().Header(), http.StatusOK, body)
 	return c.JSONBlob(http.StatusOK, body)
 }
 
@@ -99,6 +110,9 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Re
 	if why, err := s.cfg.Trust.Verify(m, body); err != nil {
 		return why, err
 	}
+	if mesh.IsWholeRow(body) {
+		return wire.OldVersion, errWholeRow
+	}
 	if known, ok := s.senders.get(m.Name); ok && m.IsCopy { // not worth decoding
 		m.Row = &mesh.Row{Source: known.source, Known: known.known}
 		return wire.Replayed, wire.ErrDuplicate
@@ -107,9 +121,7 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Re
 	if why, err := s.decodeRow(m, body); err != nil {
 		return why, err
 	}
-	if m.Update != nil {
-		defer s.codec.Recycle(m.Update) // thousands may wait for their answer
-	}
+	defer s.codec.Recycle(m.Update) // thousands may wait for their answer
 	if why, err := s.cfg.Trust.CheckRow(m); err != nil {
 		return why, err
 	}
@@ -117,37 +129,25 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Re
 	return s.keepRow(m, t, len(body))
 }
 
-// decode reads a row, or an update with its head as the row.
-func (s *Intake) decode(body []byte) (*mesh.Row, *mesh.Update, error) {
-	if s.updates == nil || !mesh.IsUpdate(body) {
-		row, err := s.codec.Decode(body, &s.tables)
-		return row, nil, err
-	}
-	u, err := s.codec.DecodeUpdate(body, &s.indexes)
-	if err != nil {
-		return nil, nil, err
-	}
-	return new(u.Head), u, nil
-}
-
 func (s *Intake) decodeRow(m *wire.Message, body []byte) (wire.Refusal, error) {
-	row, update, err := s.decode(body)
-	switch {
-	case errors.Is(err, mesh.ErrUnknownTable):
+	update, err := s.codec.DecodeUpdate(body, &s.indexes)
+	if errors.Is(err, mesh.ErrUnknownTable) {
 		return wire.UnknownTable, wire.Fail(http.StatusConflict, err)
-	case err != nil:
+	}
+	if err != nil {
 		return wire.Malformed, wire.Fail(http.StatusBadRequest, err)
+	}
+	row := new(update.Head)
+	switch {
 	case row.Source.Name != m.Name:
 		return wire.Malformed, wire.Failf(http.StatusBadRequest, "row of %q posted as %q", row.Source.Name, m.Name)
 	case row.Source.Role != mesh.RoleAgent:
 		return wire.Malformed, wire.Failf(http.StatusBadRequest, "row of %q: not an agent", m.Name)
 	case !m.Signed:
 		m.Signature = wire.Signature{Boot: row.Source.Boot, Sequence: row.Sequence}
-	case m.Signature.Version == 2 && row.Sequence == m.Signature.Sequence: // its boot may be raised above the row's
-	case row.Source.Boot != m.Signature.Boot || row.Sequence != m.Signature.Sequence:
+	case row.Sequence != m.Signature.Sequence: // the signature's boot may be raised above the row's
 		return wire.Malformed, wire.Failf(http.StatusBadRequest,
-			"row of %q: signed as number %d of run %d, is number %d of run %d",
-			m.Name, m.Signature.Sequence, m.Signature.Boot, row.Sequence, row.Source.Boot)
+			"row of %q: signed as number %d, is number %d", m.Name, m.Signature.Sequence, row.Sequence)
 	}
 	m.Row, m.Update = row, update
 	return 0, nil
@@ -155,7 +155,7 @@ func (s *Intake) decodeRow(m *wire.Message, body []byte) (wire.Refusal, error) {
 
 func (s *Intake) keepRow(m *wire.Message, t *terms, size int) (wire.Refusal, error) {
 	now := s.cfg.Now()
-	if u := m.Update; u != nil && u.Head.Interval > mesh.MinRowInterval { // the least is that of an agent that stops
+	if u := m.Update; u.Head.Interval > mesh.MinRowInterval { // the least is that of an agent that stops
 		u.Head.Interval = max(u.Head.Interval, t.ack.Pace().Latest)
 		m.Row.Interval = u.Head.Interval
 	}
@@ -184,20 +184,12 @@ func (s *Intake) keepRow(m *wire.Message, t *terms, size int) (wire.Refusal, err
 	return 0, nil
 }
 
-// store gives a row or update to the matrix. An update without a base is no error: its answer asks for a full one.
+// store gives an update to the matrix. An update without a base is no error: its answer asks for a full one.
 func (s *Intake) store(m *wire.Message, t *terms, now time.Time) error {
-	if m.Update == nil {
-		err := s.cfg.Matrix.Put(m.Row, m.Via, now)
-		if err == nil {
-			s.senders.accepted(m.Row, true, t.share, s.cfg.MaxAgents(), now)
-			t.ack.Full = true
-		}
-		return err
-	}
 	if m.Update.Index == t.ack.Index {
 		t.ack.Index = 0
 	}
-	inSync, err := s.updates.Apply(m.Update, m.Via, now)
+	inSync, err := s.cfg.Matrix.Apply(m.Update, m.Via, now)
 	hasNoBase := errors.Is(err, mesh.ErrNoBase)
 	if err != nil && !hasNoBase {
 		return err

@@ -19,7 +19,7 @@ const (
 	forgetSender = 3 * mesh.MaxRowInterval
 )
 
-// sender is what is remembered of an agent whose row or update was accepted.
+// sender is what is remembered of an agent whose update was accepted.
 type sender struct {
 	// source and known are of its last message. The answer to a copy needs them.
 	source mesh.Agent

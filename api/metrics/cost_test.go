@@ -13,6 +13,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 // defaultServices are the targets of a cluster with the most DNS pods that agents probe, and three API servers.
@@ -42,7 +43,7 @@ func zoneName(node, zones int) string { return fmt.Sprintf("zone%04d", node%zone
 type cluster struct {
 	source
 	agents   []mesh.Agent
-	row      *mesh.Row
+	row      *model.Row
 	sequence uint64
 }
 
@@ -69,12 +70,11 @@ func newCluster(t testing.TB, nodes, zones int, isDualStack bool) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.row = mesh.NewRow(c.agents[0], table)
+	c.row = model.NewRow(c.agents[0], table)
 	c.row.Interval, c.row.Services = time.Second, defaultServices()
 	for column := range table.Len() {
 		c.row.Set(column, new(path("")))
 	}
-	c.row.Seal()
 	var counts []mesh.PathCount
 	for _, to := range c.agents[:min(len(c.agents), 2*pairedNodes)] {
 		counts = append(counts, mesh.PathCount{Dest: mesh.DestID{Agent: to.ID()}, ProbeCount: mesh.ProbeCount{Sent: 1}})
@@ -94,7 +94,7 @@ func (c *cluster) send(t testing.TB, from mesh.Agent, counts []mesh.PathCount) {
 	if _, err := c.matrix.Apply(u, "", c.now); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.matrix.Put(c.row, "", c.now); err != nil {
+	if err := c.row.Send(c.matrix, c.now); err != nil {
 		t.Fatal(err)
 	}
 }

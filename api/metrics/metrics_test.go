@@ -25,6 +25,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 	"netchecker/test/support/golden"
+	"netchecker/test/support/model"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -127,7 +128,7 @@ func newSource(t testing.TB, n int) *source {
 		t.Fatal(err)
 	}
 	for _, a := range agents[:len(agents)-2] {
-		r := mesh.NewRow(a, table)
+		r := model.NewRow(a, table)
 		r.Sequence, r.Interval = 1, time.Second
 		for i := range table.Len() {
 			if to := table.Dest(i).Key; to != a.Key {
@@ -143,8 +144,7 @@ func newSource(t testing.TB, n int) *source {
 				{Name: "odd\xff", Kind: probe.ServiceTCP, State: probe.Degraded},
 				{Name: "new", Kind: probe.ServiceTCP}}
 		}
-		r.Seal()
-		if err := s.matrix.Put(r, "", epoch); err != nil {
+		if err := r.Send(s.matrix, epoch); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -374,13 +374,12 @@ func apart(t testing.TB, n int) *source {
 	dead := path("node1/pod node2/pod")
 	for i := 1; i < n; i++ {
 		for network := range mesh.Network(mesh.Networks) {
-			r := mesh.NewRow(agent(i, network), table)
+			r := model.NewRow(agent(i, network), table)
 			r.Sequence, r.Interval = 2, time.Second
 			for at := range table.Len() {
 				r.Set(at, &dead)
 			}
-			r.Seal()
-			if err := s.matrix.Put(r, "", epoch); err != nil {
+			if err := r.Send(s.matrix, epoch); err != nil {
 				t.Fatal(err)
 			}
 		}

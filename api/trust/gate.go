@@ -30,9 +30,6 @@ type Config struct {
 	PodAddrs func(name string) []netip.Addr
 	// PodGone reports whether Kubernetes had the pod of an agent and has it no longer; nil where it is not known.
 	PodGone func(name string, at mesh.Key) bool
-	// SignsOld reports whether the process with this name and boot time may sign in version 1; nil allows none.
-	// Version 1 has no session, so only this check can reject a replay after the server has restarted.
-	SignsOld func(name string, boot uint64) bool
 	// MaxAgents bounds the names remembered.
 	MaxAgents func() int
 	Now       func() time.Time
@@ -95,21 +92,18 @@ func (g *Gate) Admit(m *wire.Message, header http.Header) (wire.Refusal, error) 
 	if !m.Proven { // only a key that was made for them makes these true
 		m.Signature.Agent, m.Signature.UID = mesh.Key{}, ""
 	}
-	if m.Signature.Version == 2 {
-		if why, err := g.admitSession(m, header, text); err != nil {
-			return why, err
-		}
-	} else if g.cfg.SignsOld == nil || !g.cfg.SignsOld(m.Name, m.Signature.Boot) {
-		return wire.OldVersion, wire.Failf(http.StatusForbidden,
-			"%s of %q: v1 signature, but gossip lists no live v1 agent under this name",
-			m.Purpose, m.Name)
+	if m.Signature.Version != 2 { // on a 403, an agent of the last release signs again for the answer's session
+		return wire.OldVersion, wire.Failf(http.StatusForbidden, "%s of %q: want a v2 signature", m.Purpose, m.Name)
+	}
+	if why, err := g.admitSession(m, header, text); err != nil {
+		return why, err
 	}
 	err = g.runs.check(m, g.cfg.Now())
 	m.IsCopy = errors.Is(err, wire.ErrDuplicate)
 	if err != nil && !m.IsCopy {
 		return g.refused(m, err)
 	}
-	if m.Verified && !g.rates.Allow(stream{m.Name, m.IsCopy}, g.cfg.Now()) {
+	if !g.rates.Allow(stream{m.Name, m.IsCopy}, g.cfg.Now()) {
 		g.sayRefused(m, "it sends more often than agents do")
 		return wire.Overloaded, wire.Failf(http.StatusServiceUnavailable,
 			"%s of %q: more than %d messages a second", m.Purpose, m.Name, messageRate)
@@ -128,7 +122,7 @@ func (g *Gate) admitSender(m *wire.Message) (wire.Refusal, error) {
 	return 0, nil
 }
 
-// admitSession checks a signature of version 2, which needs no body.
+// admitSession checks the signature, which needs no body.
 func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (wire.Refusal, error) {
 	if !g.keysOf(m).VerifyHead(m.Purpose, m.Name, m.Signature) {
 		return g.wrongSignature(m)
@@ -181,8 +175,7 @@ func identityOf(m *wire.Message) wire.Identity {
 
 // Verify checks the message's signature against its body. Status 401 makes an agent enrol anew.
 func (g *Gate) Verify(m *wire.Message, body []byte) (wire.Refusal, error) {
-	if !m.Signed || m.Verified && m.Signature.Covers(body) || g.keysOf(m).Verify(m.Purpose, m.Name, m.Signature, body) {
-		m.Verified = m.Signed
+	if !m.Signed || m.Signature.Covers(body) {
 		return 0, nil
 	}
 	return g.wrongSignature(m)
@@ -264,10 +257,6 @@ func (g *Gate) Accept(m *wire.Message, now time.Time) (fresh bool, why wire.Refu
 	if fresh, err = g.runs.accept(m, now); err != nil {
 		why, err = g.refused(m, err)
 	}
-	if fresh && m.Signature.Version == 1 && g.said.AllowN(now, 1) {
-		g.log.Warn("accepted a v1 signature, which can be replayed after a server restart: upgrade the agent",
-			"agent", m.Name, "node", m.Row.Source.Node)
-	}
 	return fresh, why, err
 }
 
@@ -284,7 +273,7 @@ func (g *Gate) refused(m *wire.Message, err error) (wire.Refusal, error) {
 		return wire.Overloaded, wire.Fail(http.StatusServiceUnavailable, err)
 	}
 	g.sayRefused(m, err.Error())
-	if _, ok := errors.AsType[*wire.EarlierBootError](err); ok && m.Signature.Version == 2 {
+	if _, ok := errors.AsType[*wire.EarlierBootError](err); ok {
 		return wire.EarlierBoot, wire.Fail(http.StatusConflict, err)
 	}
 	_, isOwned := errors.AsType[*ownerError](err)

@@ -25,14 +25,7 @@ func (r *runs) checkHolder(m *wire.Message, now time.Time) error {
 		return nil
 	}
 	k := r.byName[r.holders[m.Row.Source.Key]]
-	if k == nil || k.agent.Name == m.Name {
-		return nil
-	}
-	// Rows of version 1 may be replays from before an upgrade. They must neither lock the upgraded agent out nor
-	// hide its death.
-	isUpgrade := m.Signature.Version > k.version && m.Signature.Boot > k.boot
-	isReplay := m.Signature.Version < k.version && m.Signature.Boot < k.boot
-	if isUpgrade || !isReplay && now.Sub(k.seen) >= k.quiet {
+	if k == nil || k.agent.Name == m.Name || now.Sub(k.seen) >= k.quiet {
 		return nil
 	}
 	return &holderError{m.Name, k.agent}

@@ -17,8 +17,8 @@ import (
 type run struct {
 	boot       uint64
 	superseded []uint64
-	// version is the highest in which a message was signed: who signs in 2 never signs in 1 again.
-	version uint8
+	// hasSigned says that a message under this name was signed.
+	hasSigned bool
 	// owner is the key of the agent's process, the zero key where it did not say.
 	owner mesh.PublicKey
 	last  [2]wire.Signature // by Purpose: ForRow, ForReport
@@ -86,14 +86,9 @@ func (r *runs) check(m *wire.Message, now time.Time) error {
 	return nil
 }
 
-// check goes by the signature alone. A message of version 2 is of this server's session, so it is no
-// recording of a time before; those of version 1 may be.
+// check goes by the signature alone. That is of this server's session, so the message is no recording of a time before.
 func (k *run) check(m *wire.Message, now time.Time) error {
 	s, p := m.Signature, m.Purpose
-	if s.Version < k.version {
-		return fmt.Errorf("%s of %q: signed in version %d, its agent signs in version %d",
-			p, m.Name, s.Version, k.version)
-	}
 	if m.Owner != k.owner && now.Sub(k.seen) < k.quiet {
 		k.conflict = Conflict{m.Name, k.agent.Primary(), k.agent.Primary(), k.conflict.Count + 1, now}
 		return &ownerError{k.conflict}
@@ -101,7 +96,7 @@ func (k *run) check(m *wire.Message, now time.Time) error {
 	if s.Boot == k.boot {
 		switch last := &k.last[p]; {
 		case s == *last, p == wire.ForRow && s.Sequence == last.Sequence && last.Boot == s.Boot:
-			return wire.ErrDuplicate // a row goes with and without its table to a server known by two addresses
+			return wire.ErrDuplicate // an update goes with and without its index to a server known by two addresses
 		case s.Sequence <= last.Sequence && last.Boot == s.Boot:
 			return fmt.Errorf("%s %d of %q: number %d of this run was accepted before",
 				p, s.Sequence, m.Name, last.Sequence)
@@ -112,7 +107,7 @@ func (k *run) check(m *wire.Message, now time.Time) error {
 		return fmt.Errorf("%s of %q: of an earlier run, which a later one replaced", p, m.Name)
 	}
 	// A process that took over a silent name from another may have another clock.
-	if s.Boot < k.boot && (s.Version == 2 && m.Owner == k.owner || now.Sub(k.seen) < k.quiet) {
+	if s.Boot < k.boot && (m.Owner == k.owner || now.Sub(k.seen) < k.quiet) {
 		return &wire.EarlierBootError{Name: m.Name, Known: k.boot}
 	}
 	return nil
@@ -126,7 +121,7 @@ func (r *runs) knows(name string) bool {
 }
 
 // accept remembers the message, or says why it is refused. It is called once the message proved
-// readable: a row that must come again with its table keeps its number. fresh says that a row's
+// readable: an update that must come again without its index keeps its number. fresh says that a row's
 // agent is new or has changed.
 func (r *runs) accept(m *wire.Message, now time.Time) (fresh bool, err error) {
 	r.mu.Lock()
@@ -159,7 +154,7 @@ func (r *runs) accept(m *wire.Message, now time.Time) (fresh bool, err error) {
 			known.quiet = 0
 		}
 	}
-	known.version, known.owner = max(known.version, m.Signature.Version), m.Owner
+	known.hasSigned, known.owner = known.hasSigned || m.Signed, m.Owner
 	if known.boot != m.Signature.Boot {
 		known.superseded = append(known.superseded, known.boot)
 		known.superseded = known.superseded[max(0, len(known.superseded)-maxSuperseded):]
@@ -195,7 +190,7 @@ func (e *conflictError) Error() string {
 func (r *runs) evict(signed bool, now time.Time) bool {
 	if !signed {
 		for name, k := range r.byName {
-			if k.version == 0 {
+			if !k.hasSigned {
 				r.release(k)
 				delete(r.byName, name)
 				return true

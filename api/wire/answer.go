@@ -8,9 +8,9 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// RowAnswer is the answer to a row or update.
+// RowAnswer is the answer to an update.
 type RowAnswer struct {
-	// Ack is zero from a server that accepts only rows, and may be for a copy.
+	// Ack has no sequence number in the answer to a copy.
 	Ack    mesh.Ack      `json:"ack,omitzero"`
 	Roster RosterChanges `json:"roster"`
 	// Zones holds the zone of the agent's node, while the agent says that it is in another one.
@@ -18,7 +18,7 @@ type RowAnswer struct {
 	// Services is the whole list of services that this server names, null when it has not changed since the
 	// agent's version or is not known.
 	Services *[]ServiceTarget `json:"services,omitempty"`
-	// Checks is null when they have not changed since the agent's version, and from a server before release 2.1.0.
+	// Checks is null when they have not changed since the agent's version.
 	Checks *Checks `json:"checks,omitempty"`
 	// Worked names the checks that the agent reports as undecided, and that have worked on its node before.
 	Worked []string `json:"worked,omitempty"`
@@ -94,10 +94,10 @@ type RosterChanges struct {
 	Version uint64 `json:"version"`
 	// Full says that the list begins anew, since the version was none of this server's. It may take
 	// several answers to be complete, and nothing follows from an agent's absence.
-	Full   bool          `json:"full"`
-	Agents []RosterAgent `json:"agents"`
-	// Packed has the agents in the answer to an update, see mesh.AppendAgent: it is cheaper to make and shorter. Unpack
-	// moves them to Agents.
+	Full bool `json:"full"`
+	// Agents are set by Unpack. A server of the last release sends them so in its answer to a copy.
+	Agents []RosterAgent `json:"agents,omitempty"`
+	// Packed has the agents, see mesh.AppendAgent.
 	Packed []byte `json:"packed,omitempty"`
 	// Known says that the server knows the same living agents as the row that it answers: the list leaves them out.
 	Known bool `json:"known,omitempty"`

@@ -21,19 +21,3 @@ func TestChecksWithout_TurnsOffOneGroup(t *testing.T) {
 		t.Errorf("without any group: %+v", c)
 	}
 }
-
-func TestChecks_WorkWithTheReleasedSwitches(t *testing.T) {
-	c := ChecksWithout([]mesh.CheckGroup{mesh.Lookups, mesh.ProxyHealth})
-	c.Names = ""
-	if want := (Checks{LocalPods: true, HeldConnections: true, UpstreamDNS: true}); c != want {
-		t.Errorf("a released agent reads %+v, want %+v", c, want)
-	}
-	c.Canary.UID = "1"
-	got := slices.DeleteFunc(probe.CheckNames(), func(name string) bool { return !c.Wants(name) })
-	want := []string{
-		"canary-pod", "canary-service", "local-pods", "held-dns", "held-tcp-next", "held-tcp-previous", "upstream-dns",
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("a released server gets %v, want %v", got, want)
-	}
-}

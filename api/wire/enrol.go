@@ -59,7 +59,7 @@ type EnrolClaim struct {
 }
 
 // EnrolGrant is what the agent gets: the secret from which it derives its Keys, and the uid that
-// stands in its signatures. Old servers certify nothing.
+// stands in its signatures.
 type EnrolGrant struct {
 	UID    string `json:"uid"`
 	Secret []byte `json:"secret"`

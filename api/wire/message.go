@@ -2,14 +2,14 @@ package wire
 
 import "netchecker/mesh"
 
-// Message is one report, row or update on its way in.
+// Message is one report or update on its way in.
 type Message struct {
 	Purpose   Purpose
 	Name      string
 	Signature Signature
 	// Signed says that it carries a signature that must be verified: only then are replays and conflicts refused.
 	Signed bool
-	// Verified says that the signature is right: of version 2 before the body is read, of version 1 after it.
+	// Verified says that the signature is right. It is set before the body is read.
 	Verified bool
 	// Proven says that the signature proves the name, and not only membership.
 	Proven bool
@@ -22,7 +22,7 @@ type Message struct {
 	Keys *Keys
 	// Row is nil for a report. For an update it is the head; for a copy it may have only Source and Known.
 	Row *mesh.Row
-	// Update is nil for a report or row.
+	// Update is nil for a report, and may be for a copy.
 	Update *mesh.Update
 	// Via is the agent that relayed it, "" when it came directly.
 	Via string

@@ -20,7 +20,7 @@ import (
 // server that has shown an X25519 key: in base64, a binding and an HMAC of the message. The binding is the owner's
 // Ed25519 key, an X25519 key, and the signature of the second by the first. The server checks it once. The key of the
 // HMAC is agreed by X25519, so no other holder of the shared secret can make or check it. Both forms fit MaxOwner,
-// which is all that released relays carry.
+// which is all that relays carry.
 const (
 	exchangeSize = 32
 	bindingSize  = ed25519.PublicKeySize + exchangeSize + ed25519.SignatureSize

@@ -19,7 +19,7 @@ const (
 	Replayed
 	// AddressConflict: from a second address under one name.
 	AddressConflict
-	// UnknownTable: the row must come again with its table; no fault of the agent.
+	// UnknownTable: the update must come again without its index; no fault of the agent.
 	UnknownTable
 	// Overloaded: the server had no room for it.
 	Overloaded
@@ -33,7 +33,7 @@ const (
 	OtherOwner
 	// PodGone: of a pod that Kubernetes no longer has.
 	PodGone
-	// OldVersion: signed in version 1 for an agent that is not known to be of a version that does.
+	// OldVersion: signed without a session, or a whole row. The answer makes the agent send what is accepted.
 	OldVersion
 	// Refusals is the number of reasons.
 	Refusals = 15

@@ -14,8 +14,8 @@ import (
 // Signature is an HMAC-SHA256 over the purpose, the signer's name, Boot, Sequence and a body. Boot
 // and Sequence make every message differ: the receiver refuses one it has seen.
 type Signature struct {
-	// Version is 1 or 2. Version 2 also covers Session, and the body by its Length and Hash alone, so that
-	// it can be checked before the body is read.
+	// Version is 2 for updates and reports, and 1 for enrolments and relays, which have no session. Version 2 also
+	// covers Session, and the body by its Length and Hash alone, so that it can be checked before the body is read.
 	Version        uint8
 	Boot, Sequence uint64
 	Session        Session

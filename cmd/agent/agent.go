@@ -54,7 +54,6 @@ type Agent struct {
 	// searchDomain is the cluster's DNS domain by resolv.conf, and domain the same where Kubernetes runs the agent.
 	domain, searchDomain string
 	client               *client.Client
-	codec                *mesh.Codec
 	relay                *client.Relay
 	known                guard.Peers
 	door                 *guard.Guard
@@ -132,7 +131,7 @@ func Run(ctx context.Context, cfg Config) error {
 	if err := cfg.check(); err != nil {
 		return err
 	}
-	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()), codec: mesh.NewCodec(),
+	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()),
 		reader: read.NewReader(cfg.Privileged), evidenceNews: make(chan struct{}, 1), sizesNews: make(chan struct{}, 1),
 		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery), experiments: newExperiments(),
 		reportWanted: make(chan struct{}, 1), cni: cni.NewMonitor()}

@@ -25,12 +25,8 @@ type serverState struct {
 	sender *core.Sender
 	// isBusy says that a delivery is under way. isReached and isUnreached say how the last ended, if there was one.
 	isBusy, isReached, isUnreached bool
-	// wantsRows says that the server accepts no updates.
-	wantsRows bool
 	// roster is the version that the server's last answer told.
 	roster uint64
-	// knows is the table of the last row that the server accepted.
-	knows mesh.TableHash
 	// zone is the last in which the server said that the node is: two may disagree, and neither is to be believed with
 	// each row.
 	zone string
@@ -50,15 +46,14 @@ type serverState struct {
 	nodePort wire.NodePort
 }
 
-// delivery is one update or row on its way to a server.
+// delivery is one update on its way to a server.
 type delivery struct {
-	at    string
-	state *serverState
-	// Either update or row is set. read is the evidence that it carries, or nil.
+	at     string
+	state  *serverState
 	update *mesh.Update
-	row    *mesh.Row
-	read   *core.Reading
-	plan   *core.Plan
+	// read is the evidence that the update carries, or nil.
+	read *core.Reading
+	plan *core.Plan
 
 	answer *wire.RowAnswer
 	err    error
@@ -88,7 +83,7 @@ func (a *Agent) followServers(now time.Time) {
 		states[at] = &serverState{Telling: core.NewTelling(now, id, nodes), sender: core.NewSender(now, id, nodes)}
 		// A new server is reached through the Service before gossip tells its own address.
 		if service := a.serverStates[a.cfg.ServerEndpoint]; service != nil && service.isReached {
-			states[at].sender, states[at].wantsRows = service.sender.Fork(), service.wantsRows
+			states[at].sender = service.sender.Fork()
 		}
 	}
 	a.posted, a.serverStates = servers, states
@@ -135,43 +130,16 @@ func (a *Agent) start(ctx context.Context, servers []string, head mesh.Row, now 
 		if read := a.packed.Load(); s.Wants(read, now) {
 			d.read, own = read, read.In(own, now)
 		}
-		if s.nodePort.Port == 0 {
-			own = withoutNodePorts(own)
-		}
-		if s.wantsRows {
-			d.row = a.measurements.Row(now, s.sender, *own)
-		} else {
-			d.update = a.measurements.Update(now, s.sender, *own)
-		}
+		d.update = a.measurements.Update(now, s.sender, *own)
 		s.isBusy = true
 		a.underWay++
-		roster, knows := s.roster, s.knows
+		roster := s.roster
 		go func() {
-			d.answer, d.err = a.post(ctx, d, peers, roster, knows)
+			d.answer, _, d.err = a.client.PostUpdate(ctx, d.at, peers, d.update, d.plan.Index, roster)
 			d.ended = time.Now()
 			a.delivered <- d
 		}()
 	}
-}
-
-// post posts a delivery to a server that last told a version of the roster, and accepted a row with a table.
-func (a *Agent) post(
-	ctx context.Context, d *delivery, peers []string, roster uint64, knows mesh.TableHash,
-) (answer *wire.RowAnswer, err error) {
-	if d.update != nil {
-		answer, _, err = a.client.PostUpdate(ctx, d.at, peers, d.update, d.plan.Index, roster)
-		return answer, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
-	defer cancel()
-	postRow := func(withTable bool) {
-		body := a.codec.Encode(nil, d.row, withTable)
-		answer, _, err = a.client.PostRow(ctx, d.at, peers, d.row.Sequence, body, roster)
-	}
-	if postRow(core.SendsTable(d.row.Table, knows)); errors.Is(err, mesh.ErrUnknownTable) {
-		postRow(true)
-	}
-	return answer, err
 }
 
 // sendLast sends every server one more update, whose head last changes. For minutes gossip hears a server whose machine
@@ -191,8 +159,7 @@ func (a *Agent) sendLast(ctx context.Context, last func(head *mesh.Row)) {
 		d := <-a.delivered
 		a.finish(d)
 		switch {
-		case d.update != nil && !d.update.IsFull() && d.err == nil && d.answer.Ack.Full,
-			errors.Is(d.err, mesh.ErrNoBase), errors.Is(d.err, client.ErrNoUpdates):
+		case d.err == nil && d.answer.Ack.Full && !d.update.IsFull(), errors.Is(d.err, mesh.ErrNoBase):
 			send(d.at)
 		case d.err == nil:
 			defer time.AfterFunc(lastGrace, cancel).Stop()
@@ -211,13 +178,7 @@ func (a *Agent) finish(d *delivery) {
 	case errors.Is(d.err, mesh.ErrNoBase):
 		s.sender.Restarted(now)
 	case errors.Is(d.err, client.ErrNoRows): // a server of the original kind: it gets reports
-		s.wantsRows = true
 		s.sender.Failed(now, 0)
-	case errors.Is(d.err, client.ErrNoUpdates):
-		a.log.Debug("sending rows in place of updates", "server", d.at, "error", d.err)
-		s.wantsRows = true
-		s.sender.Failed(now, 0)
-		s.sender.Hurry(now)
 	default:
 		a.log.Debug("cannot deliver update", "server", d.at, "error", d.err)
 		s.isReached = errors.Is(d.err, client.ErrBusy) // to try its other addresses too would add to its load
@@ -253,31 +214,24 @@ func (a *Agent) noteReached() {
 
 // accepted takes in the answer to a delivery.
 func (a *Agent) accepted(d *delivery, now time.Time) {
-	s, answer, head := d.state, d.answer, d.row
-	if !answer.Authentic { // of a server of an old version, or of somebody else
+	s, answer, head := d.state, d.answer, &d.update.Head
+	if !answer.Authentic { // of a server without the key, or of somebody else
 		a.log.Debug("answer not signed with this agent's key: nothing of it is adopted", "server", d.at)
-		answer = &wire.RowAnswer{Session: s.Session}
+		s.sender.Unconfirmed(now)
+		s.Told(d.read, s.Session, now)
+		return
 	}
-	if d.update != nil {
-		head = &d.update.Head
-		s.sender.Acked(now, answer.Ack)
-		if answer.Ack.Sequence == 0 { // not applied
-			d.read = nil
-		}
-		if answer.Ack.Sequence == 0 && answer.Ack.Full { // without keys there is no session to show a restart
-			s.Telling = core.NewTelling(now, head.Source.ID(), d.plan.Nodes)
-		}
-	} else {
-		s.sender.RowAccepted(now, d.plan.Nodes)
-		s.knows = d.row.Table.Hash()
+	s.sender.Acked(now, answer.Ack)
+	if answer.Ack.Sequence == 0 { // not applied
+		d.read = nil
 	}
-	s.wantsRows = !answer.Authentic || d.row != nil && !answer.Ack.Full
+	if answer.Ack.Sequence == 0 && answer.Ack.Full { // without keys there is no session to show a restart
+		s.Telling = core.NewTelling(now, head.Source.ID(), d.plan.Nodes)
+	}
 	s.Told(d.read, answer.Session, now)
-	if answer.Authentic {
-		a.obey(s, answer, head.Known)
-		s.experiment = answer.Experiment
-		a.takeExperiment(s.experiment, d.ended)
-	}
+	a.obey(s, answer, head.Known)
+	s.experiment = answer.Experiment
+	a.takeExperiment(s.experiment, d.ended)
 }
 
 // obey does what an authentic answer says to a message that named the known agents.

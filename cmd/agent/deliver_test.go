@@ -16,7 +16,7 @@ import (
 	"netchecker/mesh"
 )
 
-// received is a row, or an update and its head.
+// received is an update and its head.
 type received struct {
 	head   *mesh.Row
 	update *mesh.Update
@@ -24,7 +24,7 @@ type received struct {
 	reports int32
 }
 
-// playServer runs a lone agent against a server that the test plays. The function returned waits for the next row or
+// playServer runs a lone agent against a server that the test plays. The function returned waits for the next
 // update, and answers it with what reply returns.
 func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) received {
 	type request struct {
@@ -33,7 +33,7 @@ func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) r
 		done chan struct{}
 	}
 	requests := make(chan request)
-	codec, tables := mesh.NewCodec(), &mesh.Tables{}
+	codec := mesh.NewCodec()
 	ctx, cancel := context.WithCancel(t.Context())
 	var reports atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,15 +46,12 @@ func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) r
 		body, _ := io.ReadAll(r.Body)
 		q := request{received: received{reports: reports.Load()}, w: w, done: make(chan struct{})}
 		var err error
-		if !mesh.IsUpdate(body) {
-			q.head, err = codec.Decode(body, tables)
-		} else if q.update, err = codec.DecodeUpdate(body, &mesh.Indexes{}); err == nil {
-			q.head = &q.update.Head
-		}
+		q.update, err = codec.DecodeUpdate(body, &mesh.Indexes{})
 		if err != nil {
 			w.WriteHeader(http.StatusConflict)
 			return
 		}
+		q.head = &q.update.Head
 		select {
 		case requests <- q:
 			<-q.done
@@ -97,15 +94,10 @@ func acknowledge(r received) (int, wire.RowAnswer) {
 	return http.StatusOK, wire.RowAnswer{Ack: mesh.Ack{Sequence: r.head.Sequence, LatestMillis: 1000}}
 }
 
-func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
+func TestAgent_FollowsAServerThatRejectsAndRestarts(t *testing.T) {
 	t.Parallel()
 	next := playServer(t)
-	released := func(r received) (int, wire.RowAnswer) {
-		if r.update != nil {
-			return http.StatusBadRequest, wire.RowAnswer{}
-		}
-		return http.StatusOK, wire.RowAnswer{}
-	}
+	reject := func(received) (int, wire.RowAnswer) { return http.StatusBadRequest, wire.RowAnswer{} }
 	restarted := func(received) (int, wire.RowAnswer) {
 		return http.StatusOK, wire.RowAnswer{Ack: mesh.Ack{Full: true, LatestMillis: 1000}}
 	}
@@ -113,14 +105,12 @@ func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
 		want  string
 		reply func(received) (int, wire.RowAnswer)
 	}{
-		{"full", released}, {"row", released}, {"row", restarted},
-		{"full", acknowledge}, {"delta", restarted}, {"full", acknowledge}, {"delta", acknowledge},
+		{"full", reject}, {"full", acknowledge}, {"delta", reject},
+		{"delta", restarted}, {"full", acknowledge}, {"delta", acknowledge},
 	} {
-		got := "row"
-		if u := next(step.reply).update; u != nil && u.IsFull() {
+		got := "delta"
+		if next(step.reply).update.IsFull() {
 			got = "full"
-		} else if u != nil {
-			got = "delta"
 		}
 		if got != step.want {
 			t.Fatalf("message %d: got %s, want %s", i, got, step.want)

@@ -81,9 +81,6 @@ func (i *identity) use(g *gossip.Gossip) {
 
 // granted takes in what an enrolment brought.
 func (i *identity) granted(grant *wire.EnrolGrant) {
-	if len(grant.Certificate) == 0 {
-		return // of an old server
-	}
 	authorities, err := mesh.ParseAuthorities(grant.Authorities)
 	if err == nil {
 		err = i.certified(grant.Certificate, authorities)

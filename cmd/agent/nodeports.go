@@ -44,15 +44,3 @@ func nodePortTargets(port wire.NodePort, self mesh.Agent, plan *core.Plan) (targ
 	}
 	return targets
 }
-
-// withoutNodePorts returns a row for a server that names no NodePort. An older one would report the results as failing
-// services of this node.
-func withoutNodePorts(row *mesh.Row) *mesh.Row {
-	isNodePort := func(s probe.Service) bool { return probe.IsNodePort(s.Name) }
-	if !slices.ContainsFunc(row.Services, isNodePort) {
-		return row
-	}
-	without := *row
-	without.Services = slices.DeleteFunc(slices.Clone(row.Services), isNodePort)
-	return &without
-}

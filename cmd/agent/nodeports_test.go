@@ -9,7 +9,6 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
-	"netchecker/probe"
 )
 
 func TestNodePortTargets(t *testing.T) {
@@ -51,13 +50,5 @@ func TestNodePortTargets(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-	}
-}
-
-func TestWithoutNodePorts_LeavesTheSharedRowAlone(t *testing.T) {
-	row := &mesh.Row{Services: []probe.Service{{Name: probe.NodePortNext}, {Name: "dns"}}}
-	got := withoutNodePorts(row).Services
-	if len(got) != 1 || got[0].Name != "dns" || row.Services[0].Name != probe.NodePortNext {
-		t.Errorf("got %v, and the row has %v", got, row.Services)
 	}
 }

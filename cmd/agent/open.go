@@ -51,7 +51,6 @@ func (a *Agent) open() error {
 	a.identity.use(a.gossip)
 	a.metrics = series.NewAgent(a.cfg.Version, a.snapshot)
 	posting := a.trust.client(self, a.identity, a.log)
-	posting.Codec = a.codec
 	a.client = client.New(posting)
 	if !a.cfg.BindAdvertised && a.cfg.Attachment == nil {
 		a.tryDevice(self.Primary(), client.CheckDevice)

@@ -37,6 +37,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/test/support/golden"
+	"netchecker/test/support/model"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -137,7 +138,7 @@ func (w *world) pass(broken bool) {
 	w.mu.Unlock()
 	w.row++
 	for _, a := range w.agents {
-		r := mesh.NewRow(a, w.table)
+		r := model.NewRow(a, w.table)
 		r.Sequence, r.Interval = w.row, time.Second
 		for i := range w.table.Len() {
 			to := w.table.Dest(i).Key
@@ -156,11 +157,10 @@ func (w *world) pass(broken bool) {
 			}
 			r.Set(i, &s)
 		}
-		r.Seal()
 		read := evidenceOf(a, now)
 		read.Traces = w.traces[a.Key.String()]
 		r.Evidence = evidence.Pack(read)
-		if err := w.matrix.Put(r, "", now); err != nil {
+		if err := r.Send(w.matrix, now); err != nil {
 			w.t.Fatal(err)
 		}
 	}

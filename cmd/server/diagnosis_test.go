@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
+	"netchecker/test/support/model"
 )
 
 // TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses also has it reworded in between, which
@@ -72,11 +73,10 @@ func TestEvidenceThatCannotBeJudgedIsLeftOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := mesh.NewRow(agent, table)
+	row := model.NewRow(agent, table)
 	row.Sequence, row.Interval, row.Evidence = 1, time.Second, evidence.Pack(&evidence.Snapshot{})
-	row.Seal()
 	matrix, now := mesh.NewMatrix(), time.Now()
-	if err := matrix.Put(row, "", now); err != nil {
+	if err := row.Send(matrix, now); err != nil {
 		t.Fatal(err)
 	}
 	hold := func(in diagnose.Input) []diagnose.Finding {

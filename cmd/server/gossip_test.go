@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/support/model"
 )
 
 func TestWhoReportsIsHeardThoughGossipIsSilent(t *testing.T) {
@@ -27,10 +28,9 @@ func TestWhoReportsIsHeardThoughGossipIsSilent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for a, at := range map[mesh.Agent]time.Time{silent: now, alive: now, stale: now.Add(-time.Minute)} {
-		row := mesh.NewRow(a, table)
+		row := model.NewRow(a, table)
 		row.Sequence, row.Interval = 1, time.Second
-		row.Seal()
-		if err := matrix.Put(row, "", at); err != nil {
+		if err := row.Send(matrix, at); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/cmd/cli"
-	"netchecker/mesh"
 )
 
 // credentials holds the keys by which the server knows agents.
@@ -62,26 +61,6 @@ func (t *credentials) apply(c *api.Config) error {
 		c.Enrolment = trust.Enrolment{Masters: t.masters, Reviewer: t.cfg.Reviewer, Accounts: t.cfg.AgentAccounts}
 	}
 	return nil
-}
-
-// signsOld implements trust.Config.SignsOld.
-func (s *Server) signsOld(name string, boot uint64) bool {
-	if s.gossip == nil {
-		return s.trust.auth == trust.AuthSecret
-	}
-	return allowsV1(s.gossip.Roster(), s.cfg.GossipKeyFile != "", name, boot)
-}
-
-// allowsV1 reports whether a process may sign in version 1. With a shared keyring, gossip must list it as alive and
-// without a key. Without one, v1 agents gossip in clear text and cannot join ours, so the name only has to be free of
-// a newer agent.
-func allowsV1(r *mesh.Roster, sharesKeyring bool, name string, boot uint64) bool {
-	for i := range r.Agents {
-		if m := &r.Agents[i]; m.Name == name {
-			return m.Badge.Proof == mesh.Bare && (!sharesKeyring || m.Boot == boot && m.Life == mesh.Alive)
-		}
-	}
-	return !sharesKeyring
 }
 
 // follow reads the keyring again and again, as gossip itself does.

@@ -16,14 +16,8 @@ func TestPlan_ExcusesAbsentAgents(t *testing.T) {
 	stopped, joining, returning, deleted := agents[2], agents[4], agents[6], agents[8]
 	roster, matrix, now := rosterOf(agents...).Roster(), mesh.NewMatrix(), time.Now()
 	matrix.SetRoster(roster, now)
-	table, err := mesh.TableOf(roster)
-	if err != nil {
-		t.Fatal(err)
-	}
-	row := mesh.NewRow(returning, table)
-	row.Sequence, row.Interval = 1, time.Second
-	row.Seal()
-	if err := matrix.Put(row, "", now); err != nil {
+	update := &mesh.Update{Head: mesh.Row{Source: returning, Sequence: 1, Interval: time.Second}}
+	if _, err := matrix.Apply(update, "", now); err != nil {
 		t.Fatal(err)
 	}
 	maintenance := mesh.Absence{Phase: mesh.PhaseMaintenance, Since: now.Add(-time.Minute)}

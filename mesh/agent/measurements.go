@@ -88,7 +88,7 @@ func (m *Measurements) followIsolation() {
 }
 
 // Read reads all paths and tells the senders what has changed. They must be all that are in use. It returns the head
-// for the updates and rows of this moment; all have the same number, so a server at two addresses takes them for one.
+// for the updates of this moment; all have the same number, so a server at two addresses takes them for one.
 func (m *Measurements) Read(now time.Time, self mesh.Agent, plan *Plan, senders ...*Sender) mesh.Row {
 	m.Collect(now, senders...)
 	m.plan, m.columns, m.before = plan, m.before[:0], m.columns
@@ -246,27 +246,6 @@ func newest[T any](all []ranked[T], most int) (out []T) {
 		out = append(out, all[i].detail)
 	}
 	return out
-}
-
-// Row returns the row as of the last Read, in place of the sender's next update. It is for a server that accepts no
-// updates. Sender.RowAccepted or Sender.Failed follows.
-func (m *Measurements) Row(now time.Time, s *Sender, head mesh.Row) *mesh.Row {
-	p := m.plan
-	head.Interval = cmp.Or(head.Interval, mesh.RowInterval(p.Nodes))
-	row := mesh.RowOf(head, p.Table)
-	for i := range m.paths {
-		if column := p.ColumnOf(m.paths[i].Target); column >= 0 {
-			row.Set(column, &m.paths[i].Probes)
-		}
-	}
-	for i := range m.heard {
-		if column := p.Column(m.heard[i].Sender, familyOf(m.heard[i].IPv6)); column >= 0 {
-			row.SetHeard(column, &m.heard[i])
-		}
-	}
-	row.Seal()
-	s.beginRow(now)
-	return row
 }
 
 // Paths returns what the last Read found, for Plan.Relays and Plan.Answering. It is valid until the next.

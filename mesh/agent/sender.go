@@ -18,7 +18,7 @@ type Source interface {
 
 // Sender makes the updates for one server, and says when they are due. It keeps the changes that the server has not
 // acknowledged, until a full update is cheaper, so nothing queues up while a server is away. One update is under way at
-// a time: Next is followed by Acked or Failed. It belongs to one goroutine.
+// a time: Next is followed by Acked, Unconfirmed or Failed. It belongs to one goroutine.
 type Sender struct {
 	schedule
 	// base is the last update that the server acknowledged since the last full one was made, else 0.
@@ -175,6 +175,14 @@ func (s *Sender) Acked(now time.Time, ack mesh.Ack) {
 	}
 }
 
+// Unconfirmed records an answer that may not be the server's. The next update is a full one, which needs no base, and
+// the pace stays as it is.
+func (s *Sender) Unconfirmed(now time.Time) {
+	s.StartOver()
+	s.underWay = 0
+	s.end(now, 0)
+}
+
 // Failed records that the update that was under way got no acknowledgement. Its changes go with the next one, its
 // outcomes and tally are dropped. retryAfter is how long the server asked to be left alone, or 0.
 func (s *Sender) Failed(now time.Time, retryAfter time.Duration) {
@@ -196,19 +204,6 @@ func (s *Sender) restore() {
 		s.StartOver()
 	}
 	s.pending = slices.Concat(s.carried, s.pending)
-}
-
-// beginRow records that a row is sent in place of an update.
-func (s *Sender) beginRow(now time.Time) {
-	s.StartOver()
-	s.outcomes, s.counter = s.outcomes[:0], counter{}
-	s.begin(now)
-}
-
-// RowAccepted records that a server which sets no pace has accepted a row, in a mesh of so many nodes.
-func (s *Sender) RowAccepted(now time.Time, nodes int) {
-	s.granted = mesh.Pace{Earliest: mesh.RowDelay(0, 0, nodes), Latest: mesh.RowInterval(nodes)}
-	s.end(now, 0)
 }
 
 // Fork returns a sender for another address of the same server. It goes on with deltas: every row that a server has of

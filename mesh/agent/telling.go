@@ -27,16 +27,6 @@ func (r *Reading) In(row *mesh.Row, now time.Time) *mesh.Row {
 	return &with
 }
 
-// ownTable is the most destinations of a table that an agent sends without being asked. The server of a larger mesh
-// nearly always has it from another agent, and would unpack 10,000 copies after each change of the roster.
-const ownTable = 1024
-
-// SendsTable reports whether a row is to carry its table at the first attempt, to a server that last accepted a row
-// with the table known. A server that lacks the table says so.
-func SendsTable(table *mesh.Table, known mesh.TableHash) bool {
-	return table.Hash() != known && table.Len() <= ownTable
-}
-
 // Telling decides when one server gets evidence. It belongs to one goroutine at a time.
 type Telling struct {
 	// Session names the run of the server that answered last. Told sets it.

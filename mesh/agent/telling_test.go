@@ -88,19 +88,3 @@ func TestARestartedServerHearsOfNodesOneAfterTheOther(t *testing.T) {
 		t.Errorf("%d of %d agents tell within a minute", told, nodes)
 	}
 }
-
-func TestOnlySmallTablesAreSentUnasked(t *testing.T) {
-	for size, want := range map[int]bool{ownTable: true, ownTable + 1: false} {
-		dests := make([]mesh.Dest, size)
-		for i := range dests {
-			dests[i].Node = fmt.Sprint("node", i)
-		}
-		table, err := mesh.NewTable(dests)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := SendsTable(table, mesh.TableHash{}); got != want || SendsTable(table, table.Hash()) {
-			t.Errorf("%d destinations: sent when it is new: %v, want %v, and never again", size, got, want)
-		}
-	}
-}

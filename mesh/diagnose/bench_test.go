@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/support/model"
 )
 
 // largeMatrix is a mesh of n nodes in which bad says which paths are dead, and silent who does not report.
@@ -61,7 +62,7 @@ func tellingMatrix(
 			continue
 		}
 		rng := rand.New(rand.NewPCG(uint64(i), 3))
-		r := mesh.NewRow(a, table)
+		r := model.NewRow(a, table)
 		r.Sequence, r.Interval = 1, 15*time.Second
 		for col := range table.Len() {
 			if col == i {
@@ -74,11 +75,10 @@ func tellingMatrix(
 			}
 			r.SetHeard(col, &h)
 		}
-		r.Seal()
 		if tells != nil && a.Network == mesh.Host {
 			r.Evidence = evidence.Pack(tells)
 		}
-		if err := m.Put(r, "", epoch); err != nil {
+		if err := r.Send(m, epoch); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -72,7 +72,7 @@ func TestExperiments_PlaceALostTunnelOnABusyNode(t *testing.T) {
 		"the mark is cleared":           {tunnelLost(0, nil), func(w *world) { w.clearsMarks = true }, ""},
 		"others use the mark":           {tunnelLost(0, nil), func(w *world) { w.usesMarks = true }, ""},
 		"no counter for the mark":       {fault{path: toward(sick)}, nil, ""},
-		"released agents":               {tunnelLost(1, inInput), func(w *world) { w.isReleased = true }, ""},
+		"no experiments":                {tunnelLost(1, inInput), func(w *world) { w.lacksExperiments = true }, ""},
 		"a program on the uplink": {tunnelLost(0, nil), func(w *world) {
 			w.spoil = func(_ place, s *evidence.Snapshot) {
 				s.Controls = []evidence.Control{{Dev: "eth0", Ingress: "bpf"}}

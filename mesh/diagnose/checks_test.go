@@ -175,6 +175,13 @@ func TestCanary_ItsOwnNodeCountsOnlyIfThereIsNoOther(t *testing.T) {
 	}
 }
 
+// setReason adds the fields that an agent sends with the detail of a pod without a route.
+func setReason(s *probe.Service) {
+	if strings.HasPrefix(s.Detail, string(probe.PodUnrouted)) {
+		s.Reason, s.HasWorked = probe.ReasonUnrouted, strings.HasSuffix(s.Detail, probe.UnlikeBefore)
+	}
+}
+
 func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 	const unrouted = "missing route: no route leads to the pod at cali1"
 	all := []int{1, 2, 3, 4, 5}
@@ -213,7 +220,7 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 				Address: netip.AddrPortFrom(podAddr((at.node+1)%w.n), 8095).String()}
 			if slices.Contains(c.nodes, at.node+1) {
 				s.State, s.Code, s.Detail, s.Age = probe.Failing, probe.CodeTimeout, c.detail, w.now.Sub(began)
-				s.ReadReleasedDetail()
+				setReason(&s)
 			}
 			if at.network == mesh.Host {
 				return nil

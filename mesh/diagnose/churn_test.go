@@ -18,8 +18,7 @@ import (
 func (w *world) leave(at place) {
 	r := w.row(at)
 	r.Leaving = true
-	r.Seal()
-	if err := w.matrix.Put(r, "", w.now); err != nil {
+	if err := r.Send(w.matrix, w.now); err != nil {
 		w.t.Fatal(err)
 	}
 	w.registry.Left(w.agents[at].Name, w.now)
@@ -192,7 +191,7 @@ func TestAClockThatJumpsYieldsNothing(t *testing.T) {
 		for range 10 {
 			now = now.Add(500 * time.Millisecond)
 			for at := range w.agents {
-				if err := w.matrix.Put(w.row(at), "", now); err != nil {
+				if err := w.row(at).Send(w.matrix, now); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -116,7 +116,7 @@ func (is who) failsChecks(w *world, code probe.Code, detail string, list func(at
 			s := &results[i]
 			if s.State, s.Age = probe.OK, w.now.Sub(began); i < count && is(at) {
 				s.State, s.Code, s.Detail = probe.Failing, code, detail
-				s.ReadReleasedDetail()
+				setReason(s)
 			}
 		}
 		return results

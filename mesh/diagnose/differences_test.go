@@ -13,7 +13,7 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// withControls adds what agents of the released versions do not read.
+// withControls adds the controls of links.
 func withControls(p dataPlane) dataPlane {
 	return func(w *world, at place) *evidence.Snapshot {
 		s := p(w, at)
@@ -159,7 +159,7 @@ func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
 			n.link("docker0", "bridge", 1500)
 			n.Controls = append(n.Controls, evidence.Control{Dev: "docker0"})
 		}), filtering("docker0", 300)},
-		"a filter that only an upgraded agent reads": {flannelVXLAN, atSick(func(n *node) {
+		"a filter that only one agent reads, without experiments": {flannelVXLAN, atSick(func(n *node) {
 			n.Controls = []evidence.Control{{Dev: "flannel.1", Ingress: "bpf", Dropped: 300}}
 		})},
 		"a filter beside a firewall that counts drops": {flannel, atSick(func(n *node) {
@@ -176,7 +176,7 @@ func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := plane{nodes: 5, reads: c.reads}.start(t)
-			w.isReleased = strings.Contains(name, "upgraded") // its peers run no experiments
+			w.lacksExperiments = strings.Contains(name, "without experiments")
 			w.run(32 * time.Second)
 			(&planeFault{path: overlayIn, change: c.change}).into(w)
 			if found := w.run(12 * time.Second); len(found) == 0 {

@@ -59,7 +59,7 @@ func TestTheAddressOfAServiceIsThatOfMost(t *testing.T) {
 		for i := range row.Services {
 			row.Services[i].Address = "node5, which somebody must restart:53"
 		}
-		if err := w.matrix.Put(row, "", w.now); err != nil {
+		if err := row.Send(w.matrix, w.now); err != nil {
 			t.Fatal(err)
 		}
 		found = w.step(500 * time.Millisecond)
@@ -86,7 +86,7 @@ func TestOneAgentFillsNoFindingsWithNameServers(t *testing.T) {
 					Address: fmt.Sprintf("10.9.9.%d:53", i), State: probe.Failing, Code: probe.CodeRefused,
 					Age: time.Minute})
 		}
-		if err := w.matrix.Put(row, "", w.now); err != nil {
+		if err := row.Send(w.matrix, w.now); err != nil {
 			t.Fatal(err)
 		}
 		w.step(500 * time.Millisecond)

@@ -68,7 +68,7 @@ func TestFindings_ForwardDropsProveNoInputFilter(t *testing.T) {
 	for received, isInInput := range map[uint64]bool{0: true, 230: false} {
 		w := startWithEvidence(t, 6)
 		w.inject(fault{path: tunnelClosed, evidence: onSick(func(s *evidence.Snapshot) {
-			s.ForwardedLate, s.Link("flannel.1").RX.Packets = true, received
+			s.Link("flannel.1").RX.Packets = received
 			vanish(s, 230)
 		})})
 		found := w.run(20 * time.Second)

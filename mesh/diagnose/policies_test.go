@@ -246,7 +246,7 @@ func TestNobodyKeepsPoliciesFromBeingNamed(t *testing.T) {
 			for i := range row.Services {
 				row.Services[i].State, row.Services[i].Code = probe.OK, probe.CodeNone
 			}
-			if err := w.matrix.Put(row, "", w.now); err != nil {
+			if err := row.Send(w.matrix, w.now); err != nil {
 				t.Fatal(err)
 			}
 			found = w.step(500 * time.Millisecond)

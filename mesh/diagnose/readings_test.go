@@ -91,7 +91,7 @@ func TestWhatIPVSTakesIsNoHint(t *testing.T) {
 		f := one(t, fault{path: toward(sick), evidence: onSick(func(s *evidence.Snapshot) {
 			vanish(s, 2300)
 			s.Links = append(s.Links, evidence.Link{Name: link, Kind: "dummy"})
-		})}, func(w *world) { w.isReleased = true })
+		})}, func(w *world) { w.lacksExperiments = true })
 		vanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "received but not delivered") }
 		if slices.ContainsFunc(f.Evidence, vanished) != isTold {
 			t.Errorf("%s: what vanished is told: %t, want %t: %+v", link, !isTold, isTold, f.Evidence)

@@ -86,9 +86,8 @@ func (w *world) lossyLink() fault {
 	}}
 }
 
-func TestRareLosses_BlameNoNodeOrPairOfReleasedAgents(t *testing.T) {
+func TestRareLosses_BlameNoNodeOrPairWithoutCounts(t *testing.T) {
 	w := newWorld(t, 12, nil)
-	w.isReleased = true
 	w.start().inject(w.lossyLink())
 	if found := w.run(60 * time.Second); len(found) != 1 || len(w.seen) != 1 || len(found[0].Location.Nodes) > 0 {
 		t.Errorf("%+v", w.seen)

@@ -210,7 +210,7 @@ func TestServices_TwoShortOutagesOfANodeCloseInAMinute(t *testing.T) {
 }
 
 func TestServices_HeavyLossIsNamedWithoutCounts(t *testing.T) {
-	inLossyWorld(t, "released agents", func(w *lossyWorld) bool {
+	inLossyWorld(t, "no counts", func(w *lossyWorld) bool {
 		uncounted := func(_ place, s *probe.Service) { s.Counts = probe.ServiceCounts{} }
 		w.faults = append(w.faults, fault{service: uncounted})
 		w.loseShare("dns-vip", 0.5)

@@ -420,7 +420,7 @@ func TestOneAgentFillsNoFindings(t *testing.T) {
 				Kind: probe.ServiceTCP, Address: "10.9.9.9:1", State: probe.Failing, Code: probe.CodeRefused,
 				Age: time.Minute})
 		}
-		if err := w.matrix.Put(row, "", w.now); err != nil {
+		if err := row.Send(w.matrix, w.now); err != nil {
 			t.Fatal(err)
 		}
 		w.step(500 * time.Millisecond)

@@ -11,11 +11,8 @@ import (
 
 // This file has how the agents of a world report.
 
-// report sends what an agent has found: as an update or, in a world of released agents, as a row.
+// report sends an update with what an agent has found.
 func (w *world) report(at place) error {
-	if w.isReleased {
-		return w.matrix.Put(w.row(at), "", w.now)
-	}
 	a, isSampled := w.models[at], w.table.Len() > mesh.SampleSize
 	w.measure(at, func(column int, s *model.Statuses, h *probe.Heard) {
 		to := w.table.Dest(column).DestID()
@@ -103,18 +100,15 @@ func (w *world) measure(at place, yield func(column int, s *model.Statuses, h *p
 	}
 }
 
-// row returns what an agent of release 2.0.0 would send in place of an update.
-func (w *world) row(at place) *mesh.Row {
-	r := mesh.RowOf(w.head(at), w.table)
+// row returns all that an agent has found, for a test to change and send.
+func (w *world) row(at place) *model.Row {
+	r := model.NewRow(w.agents[at], w.table)
+	r.Row = w.head(at)
 	w.measure(at, func(column int, s *model.Statuses, h *probe.Heard) {
-		for k := range s {
-			s[k].SinceLoss = 0
-		}
 		r.Set(column, s)
 		r.SetHeard(column, h)
 	})
 	w.models[at].Sequence++
-	r.Sequence = w.models[at].Sequence
-	r.Seal()
+	r.Table, r.Sequence = w.table, w.models[at].Sequence
 	return r
 }

@@ -107,8 +107,6 @@ type world struct {
 	models   map[place]*model.Agent
 	places   map[mesh.Key]place
 	trials   map[uint64]*trial // by ID
-	// isReleased makes the agents those of release 2.0.0 that send rows.
-	isReleased bool
 	// isCounting makes them count a probe of each path in each report.
 	isCounting bool
 	// background adds what other workloads do to the counters.

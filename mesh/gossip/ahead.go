@@ -80,7 +80,7 @@ func trimList(message []byte, latest uint32) (trimmed []byte, alive map[string]u
 	return trimmed, alive, err
 }
 
-// maxEntries is the most entries of a list: the living and the lately dead. Released members accept no more.
+// maxEntries is the most entries of a list: the living and the lately dead. No member accepts more.
 const maxEntries = 40_000
 
 // fitList returns a list of ours as others accept it: one that is too long for them comes without the dead and

@@ -55,7 +55,7 @@ type Config struct {
 	KeyFile string
 	// Keys is the keyring where there is no KeyFile. Without either, gossip is in clear and open to all.
 	Keys [][]byte
-	// Identity seals what we advertise; nil advertises it bare, as old versions do.
+	// Identity seals what we advertise; nil advertises it bare.
 	Identity *mesh.Identity
 	// Authorities certify members. While there are none nobody is proven, and unproven members are not
 	// bounded any more than all are.

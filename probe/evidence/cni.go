@@ -92,7 +92,7 @@ func (w *wire) cniAgents(s *Snapshot) {
 	w.bad = w.bad || len(s.CNIAgents) > most
 }
 
-// cniDrops is absent from the recordings of older agents, and without metrics.
+// cniDrops is absent without metrics.
 func (w *wire) cniDrops(r *Recording) {
 	if !w.writing && len(w.b) > 0 {
 		r.CNIDrops = &CNIDrops{}

@@ -44,7 +44,7 @@ var sections = [...]section{
 	{tag: 19, part: "traces", codec: func(w *wire, s *Snapshot) { list(w, &s.Traces, (*wire).trace) }},
 	{tag: 20, part: "bgp", codec: (*wire).bgp},
 	{tag: 21, part: "throughput", codec: (*wire).throughput},
-	{tag: 22, part: "counters", codec: (*wire).kernel},
+	// Tag 22 is retired.
 	{tag: 23, part: "controls", codec: func(w *wire, s *Snapshot) { list(w, &s.Controls, (*wire).control) }},
 	{tag: 24, part: "speeds", codec: func(w *wire, s *Snapshot) { list(w, &s.Speeds, (*wire).speed) }},
 	{tag: 25, part: "cni", codec: (*wire).cniAgents},
@@ -114,13 +114,6 @@ func (w *wire) missing(m *Missing) {
 	w.phrase(&m.Why)
 	if !w.writing {
 		m.Part, m.Why = Plain(m.Part), Plain(m.Why)
-	}
-}
-
-// kernel is absent unless a flag is set.
-func (w *wire) kernel(s *Snapshot) {
-	if !w.writing || s.ForwardedLate {
-		w.flags(&s.ForwardedLate)
 	}
 }
 

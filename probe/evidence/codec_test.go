@@ -61,10 +61,9 @@ func meshSnapshot(n int) *Snapshot {
 			{Dev: "eth0", NoARP: true, XDP: true, Blocked: true, Isolated: true, Ingress: "bpf,u32", Egress: "u32",
 				Dropped: 7, Peer: 9},
 		},
-		ForwardedLate: true,
-		TunnelPorts:   []TunnelPort{{"genev_sys_6081", 6081}},
-		Missing:       []Missing{{"routes", "out of time"}},
-		LeftOut:       LeftOut{Routes: 3, FirewallRules: 1},
+		TunnelPorts: []TunnelPort{{"genev_sys_6081", 6081}},
+		Missing:     []Missing{{"routes", "out of time"}},
+		LeftOut:     LeftOut{Routes: 3, FirewallRules: 1},
 		Answers: []Answer{
 			{Question: Question{Destination: pod(2, 2), Source: pod(1, 2), Incoming: "cni0"},
 				Match: netip.MustParsePrefix("10.244.2.0/24"), Table: MainTable,

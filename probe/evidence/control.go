@@ -37,7 +37,7 @@ func (c Control) String() string {
 	return strings.Join(set, ", ")
 }
 
-// Control returns that of a link, or nil if it is unknown. Agents of earlier releases send none.
+// Control returns that of a link, or nil if it is unknown.
 func (s *Snapshot) Control(dev string) *Control {
 	for i := range s.orEmpty().Controls {
 		if s.Controls[i].Dev == dev {

@@ -40,9 +40,6 @@ type Snapshot struct {
 
 	// Counters are those of the namespace (of the machine where Counter says so).
 	Counters [Counters]Count
-	// ForwardedLate is set if the kernel may count IPForwarded after the FORWARD rules, by its version. Only servers of
-	// earlier releases read it.
-	ForwardedLate bool
 	// Sysctls are settings and levels by name as sysctl(8) writes them, for instance
 	// "net.ipv4.ip_forward" or "net.ipv4.conf.eth0.rp_filter"; a dot in an interface's name is a
 	// slash there. What this namespace does not have is not there.

@@ -213,8 +213,7 @@ func (r *record) unsettled() int {
 }
 
 // loss returns the share of bad outcomes. While many are lost, the good ones from before the loss began do not count,
-// except two that make up for starting with a bad one. The share rises only with a new loss, which servers before
-// release 2.2.0 rely on.
+// except two that make up for starting with a bad one. The share rises only with a new loss.
 func (r *record) loss() probe.Loss {
 	count := r.count
 	if r.lossy() {

@@ -78,30 +78,24 @@ func TestBytesBodiesThatNeverComeSilenceNobody(t *testing.T) {
 	}
 }
 
-// TestBytesTablesOfTheirOwnFillNoMemory posts 300 rows, each with another table of 65,536 destinations.
-func TestBytesTablesOfTheirOwnFillNoMemory(t *testing.T) {
+// TestBytesDestinationsOfTheirOwnFillNoMemory posts 300 updates, each with 65,536 other destinations.
+func TestBytesDestinationsOfTheirOwnFillNoMemory(t *testing.T) {
 	s := startServer(t, "none", seeds()...)
 	startAgents(t, "none", s)
 	allOK(t, s)
 	before, _ := s.resident(t)
 	codec, client := mesh.NewCodec(), &http.Client{Timeout: 30 * time.Second}
 	answers, sent := map[int]int{}, 0
-	dests := make([]mesh.Dest, mesh.MaxDests)
+	changes := make([]mesh.Change, mesh.MaxDests)
 	for i := range 300 {
-		for k := range dests {
-			dests[k] = mesh.Dest{Key: mesh.Key{Node: fmt.Sprintf("n%d-%d", i, k)}}
-		}
-		table, err := mesh.NewTable(dests)
-		if err != nil {
-			t.Fatal(err)
+		for k := range changes {
+			changes[k] = mesh.Change{Dest: mesh.DestID{Agent: uint64(i*len(changes) + k)}, Cell: mesh.Cell{States: 1}}
 		}
 		self := mesh.Agent{Name: fmt.Sprintf("made-up-%d", i), Key: mesh.Key{Node: fmt.Sprintf("made-up-%d", i)},
 			IPv4: netip.AddrFrom4([4]byte{10, 9, byte(i >> 8), byte(i)}), ProbePort: probePort, GossipPort: gossipPort,
 			Boot: uint64(time.Now().UnixNano())}
-		row := mesh.NewRow(self, table)
-		row.Sequence, row.Interval = 1, time.Minute
-		row.Seal()
-		body := codec.Encode(nil, row, true)
+		update := &mesh.Update{Head: mesh.Row{Source: self, Sequence: 1, Interval: time.Minute}, Changes: changes}
+		body := codec.EncodeUpdate(nil, update, nil)
 		sent += len(body)
 		resp, err := client.Post(s.url+"/api/v1/agents/"+self.Name+"/row?roster=0", "application/octet-stream",
 			bytes.NewReader(body))

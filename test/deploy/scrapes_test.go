@@ -22,6 +22,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 const (
@@ -189,7 +190,7 @@ type server struct {
 	matrix     *mesh.Matrix
 	roster     *mesh.Roster
 	handler    http.Handler
-	rows       []*mesh.Row
+	rows       []*model.Row
 	findings   []diagnose.Finding
 	isFollower bool
 }
@@ -236,7 +237,7 @@ func (v *server) cutOff(n int) (agents []series.AgentSnapshot) {
 	v.rows = nil
 	first := nodeName(n)
 	for _, a := range v.roster.Agents[mesh.Networks*n:] {
-		row, state := mesh.NewRow(a.Agent, table), series.AgentSnapshot{Self: a.Key, SkipsPathSeries: true}
+		row, state := model.NewRow(a.Agent, table), series.AgentSnapshot{Self: a.Key, SkipsPathSeries: true}
 		for column := range table.Len() {
 			if to := table.Dest(column).Key; to.Node < first {
 				row.Set(column, &lost)
@@ -257,8 +258,7 @@ func (v *server) receiveRows() {
 	for _, last := range v.rows {
 		row := *last
 		row.Sequence, row.Interval = uint64(v.now.Unix()), 5*time.Second
-		row.Seal()
-		v.check(v.matrix.Put(&row, "", v.now))
+		v.check(row.Send(v.matrix, v.now))
 	}
 }
 

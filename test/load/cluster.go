@@ -27,7 +27,6 @@ type cluster struct {
 	members    *members
 	kube       *fakekube.Server // nil with -auth secret
 	references [groups]*reference
-	table      *mesh.Table // of all columns
 	codec      *mesh.Codec
 	services   []probe.Service
 	requests   *requests
@@ -65,13 +64,6 @@ func newCluster(cfg *config, secrets *secrets) (c *cluster, err error) {
 	c.agents, c.makers = make([]*agent, c.columns()), make(chan struct{}, mostMakers)
 	c.fault.Store(&noFault)
 	c.publish()
-	all := &mesh.Roster{}
-	for column := range c.columns() {
-		all.Agents = append(all.Agents, mesh.Member{Agent: mesh.Agent{Key: keyOf(column), IPv4: addrOf(column, 0)}})
-	}
-	if c.table, err = mesh.TableOf(all); err != nil {
-		return nil, err
-	}
 	for g := range group(groups) {
 		if c.references[g], err = newReference(c.topology, g, cfg.seed); err != nil {
 			return nil, err

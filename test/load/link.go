@@ -40,16 +40,8 @@ func newLink(a *agent, s *server) *link {
 	return l
 }
 
+// run sends updates through a real sender until the agent ends.
 func (l *link) run(ctx context.Context) {
-	if l.cluster.cfg.isReleased(nodeOf(l.column)) {
-		l.sendRows(ctx)
-	} else {
-		l.sendUpdates(ctx)
-	}
-}
-
-// sendUpdates sends updates through a real sender until the agent ends.
-func (l *link) sendUpdates(ctx context.Context) {
 	sender := core.NewSender(time.Now(), l.self.ID(), l.roster.nodes())
 	measured := newReplay(l.reference, l.column, l.seed, l.roster, sender)
 	alert := measured.frame.alert
@@ -106,48 +98,6 @@ func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool)
 	if sender.Acked(time.Now(), answer.Ack); l.telling.Hurries(l.reading, now) {
 		sender.Hurry(now)
 	}
-}
-
-// sendRows sends whole rows at their own pace, as released agents do, until the agent ends.
-func (l *link) sendRows(ctx context.Context) {
-	pace, known := newRowPace(time.Now(), l.self.ID()), mesh.TableHash{}
-	alert := l.reference.last.Load().alert
-	for isLeaving := false; !isLeaving; {
-		isLeaving = !l.sleep(ctx, pace.due, alert)
-		began := time.Now()
-		if ctx.Err() != nil || began.Before(pace.due) && !isLeaving {
-			pace.changed(began, l.cluster.nodes)
-			alert = nil
-			continue
-		}
-		ctx, endTurn := l.cluster.turn(ctx, began)
-		frame := l.reference.last.Load()
-		row := l.reference.row(int(l.seed%rowVariants), l.cluster.table)
-		row.Turn, row.Heeds, row.Interval = frame.head.Turn, frame.head.Heeds, mesh.RowInterval(l.cluster.nodes)
-		told := l.complete(&row, isLeaving)
-		_, err := l.deliver(ctx, "row", told, func(ctx context.Context) (*wire.RowAnswer, error) {
-			ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
-			defer cancel()
-			return l.postRow(ctx, &row, core.SendsTable(row.Table, known))
-		})
-		endTurn()
-		if err == nil {
-			known = row.Table.Hash()
-		}
-		pace.sent(began, time.Now(), l.cluster.nodes)
-		if alert = frame.alert; l.telling.Hurries(l.reading, began) {
-			pace.changed(time.Now(), l.cluster.nodes)
-		}
-	}
-}
-
-func (l *link) postRow(ctx context.Context, row *mesh.Row, withTable bool) (*wire.RowAnswer, error) {
-	body := l.cluster.codec.Encode(nil, row, withTable)
-	answer, _, err := l.client.PostRow(ctx, l.server.host, nil, row.Sequence, body, l.version)
-	if !withTable && errors.Is(err, mesh.ErrUnknownTable) {
-		return l.postRow(ctx, row, true)
-	}
-	return answer, err
 }
 
 // complete fills in the agent's part of a message's head. It returns the evidence that it has added.

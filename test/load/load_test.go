@@ -37,9 +37,9 @@ func TestMain(m *testing.M) {
 func TestLoad_Small(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]config{
-		"one server and released agents": {nodes: 130, servers: 1, auth: "secret", released: 33},
-		"two servers and Kubernetes":     {nodes: 60, servers: 2, auth: "kubernetes", phases: []string{"failover"}},
-		"living nodes":                   {nodes: 60, servers: 1, auth: "kubernetes", phases: []string{"living"}},
+		"one server":                 {nodes: 130, servers: 1, auth: "secret"},
+		"two servers and Kubernetes": {nodes: 60, servers: 2, auth: "kubernetes", phases: []string{"failover"}},
+		"living nodes":               {nodes: 60, servers: 1, auth: "kubernetes", phases: []string{"living"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -17,8 +17,6 @@ type config struct {
 	program        string // the server's
 	nodes, servers int
 	auth           string
-	// released is the percentage of nodes whose agents send rows.
-	released int
 	// length is the least time of a phase.
 	length time.Duration
 	seed   uint64
@@ -30,9 +28,6 @@ type config struct {
 	// ignoreSpeed lets a run pass that misses targets for time, CPU or memory, which depend on the machine.
 	ignoreSpeed bool
 }
-
-// isReleased reports whether the agents of a node send rows, and so count no probes.
-func (c *config) isReleased(node int) bool { return node%100 < c.released }
 
 func (c *config) check() error {
 	var files syscall.Rlimit
@@ -46,8 +41,6 @@ func (c *config) check() error {
 		return fmt.Errorf("-servers %d: want 1 or 2", c.servers)
 	case c.auth != "secret" && c.auth != "kubernetes":
 		return fmt.Errorf("-auth %q: want kubernetes or secret", c.auth)
-	case c.released < 0 || c.released > 100:
-		return fmt.Errorf("-released %d: want 0 to 100", c.released)
 	case c.length < time.Second:
 		return fmt.Errorf("-length %v: want at least 1s", c.length)
 	case files.Max < wantFiles:
@@ -64,7 +57,6 @@ func main() {
 	flag.IntVar(&cfg.nodes, "nodes", 5000, "number of nodes, each with two agents")
 	flag.IntVar(&cfg.servers, "servers", 1, "number of servers; 2 adds the phase failover")
 	flag.StringVar(&cfg.auth, "auth", "kubernetes", "`kubernetes or secret`, as for the server")
-	flag.IntVar(&cfg.released, "released", 0, "`percent` of the nodes whose agents send rows, as 2.0.0's previews do")
 	flag.StringVar(&cfg.memory, "memory", usualMemory, "what the server's Go runtime keeps to, as in `GOMEMLIMIT`")
 	flag.DurationVar(&cfg.length, "length", 30*time.Second, "least `time` of a phase")
 	flag.Uint64Var(&cfg.seed, "seed", 1, "`number` that decides the agents' probe orders")

@@ -41,8 +41,6 @@ func (p phase) fits(cfg *config) bool {
 	switch p.name {
 	case "failover":
 		return cfg.servers == 2
-	case "lossy":
-		return !cfg.isReleased(lossyNode(cfg.nodes))
 	case "living":
 		return cfg.auth == "kubernetes"
 	}

@@ -104,7 +104,6 @@ type reference struct {
 	mu    sync.Mutex // guards what follows
 	paths []probe.PathStatus
 	heard []probe.Heard
-	rows  [rowVariants]*mesh.Row // of paths and heard, made on demand
 }
 
 // newReference returns a reference that has probed every path.
@@ -253,7 +252,7 @@ func (r *reference) measure(f *frame) {
 		isOff := func(h probe.Heard) bool { return r.fault.isApart(r.groupOf(r.senderOf(&h))) }
 		r.heard = slices.DeleteFunc(r.heard, isOff)
 	}
-	r.rows, f.values = [rowVariants]*mesh.Row{}, make([]value, r.columns())
+	f.values = make([]value, r.columns())
 	most := mesh.DetailsFor(r.columns())
 	for i := range r.paths {
 		column := r.columnOf[r.paths[i].Target.ID]
@@ -282,26 +281,3 @@ func (r *reference) measure(f *frame) {
 
 // senderOf returns the column of a path that a responder for any identity has heard.
 func (r *reference) senderOf(h *probe.Heard) int { return r.columnOf[h.Sender^r.id] }
-
-// rowVariants is how many different rows the agents of a group send that cannot send updates. Making one takes a
-// millisecond at 5,000 nodes.
-const rowVariants = 4
-
-// row returns one of the variants of the present row. The caller must not change what the copy refers to.
-func (r *reference) row(variant int, table *mesh.Table) mesh.Row {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.rows[variant] == nil {
-		row := mesh.NewRow(mesh.Agent{IPv4: hostAddr(0)}, table)
-		rotated := r.rotation(uint64(variant * r.nodes / 11))
-		for i := range r.paths {
-			row.Set(rotated.apply(r.columnOf[r.paths[i].Target.ID]), &r.paths[i].Probes)
-		}
-		for i := range r.heard {
-			row.SetHeard(rotated.apply(r.senderOf(&r.heard[i])), &r.heard[i])
-		}
-		row.Seal()
-		r.rows[variant] = row
-	}
-	return *r.rows[variant]
-}

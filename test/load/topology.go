@@ -73,7 +73,7 @@ var (
 	lightLoss = fault{firstApart: groups, loss: 0.01}
 )
 
-// lossyNode returns the node of lightLoss. Its agents are the last to be released ones.
+// lossyNode returns the node of lightLoss.
 func lossyNode(nodes int) int { return min(nodes, 100) - 1 }
 
 func (f fault) isApart(g group) bool     { return g >= f.firstApart }

@@ -130,11 +130,6 @@ func (c *Cluster) startAs(p Place, skew time.Duration, name string, number int) 
 // Name is the agent's pod name.
 func (a *Agent) Name() string { return a.self.Name }
 
-// IsReleased reports whether the agent sends rows, as early releases do.
-func (a *Agent) IsReleased() bool {
-	return a.cluster.cfg.Released != nil && a.cluster.cfg.Released(a.Place)
-}
-
 // instant is what the agent's clocks show at a moment of the simulation.
 func (a *Agent) instant(at time.Duration) probe.Instant {
 	return probe.Instant{Mono: at - a.born, Wall: epoch + int64(at+a.skew)}

@@ -29,13 +29,11 @@ type Config struct {
 	Zones int // nodes are dealt to them in turn; 0: 1
 	Rate  int // -probe-rate of every agent; 0: the default
 	// Budget returns -traffic-budget of the agent in a place; nil: the default.
-	Budget func(Place) int
-	// Released chooses the agents that send rows, as released versions do; nil: none.
-	Released func(Place) bool
-	MTU      uint16 // of the host network; 0: 1500
-	Seed     uint64
-	Dual     bool // IPv4 and IPv6
-	TCPOnly  bool // agents send no UDP
+	Budget  func(Place) int
+	MTU     uint16 // of the host network; 0: 1500
+	Seed    uint64
+	Dual    bool // IPv4 and IPv6
+	TCPOnly bool // agents send no UDP
 	// ToleratedLoss is -tolerated-loss as a share; 0: the default.
 	ToleratedLoss float64
 	// ToleratedZones has the shares that replace it in single zones.

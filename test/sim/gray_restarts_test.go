@@ -159,13 +159,6 @@ func TestGrayFaults_RepairedWithoutAServerCloseWithinAMinute(t *testing.T) {
 	}
 }
 
-func TestGrayFaults_OfReleasedAgentsCloseAfterARestart(t *testing.T) {
-	t.Parallel()
-	g := openGray(t, Config{Nodes: 4, Zones: 1, Released: func(Place) bool { return true }}, always(lossTo(2, 0.3)))
-	g.StopServer(20*time.Second, func() { g.Heal("gray") })
-	g.closes(time.Minute)
-}
-
 func TestGrayFaults_CloseWithinTheTolerance(t *testing.T) {
 	t.Parallel()
 	g := openGray(t, Config{Nodes: 4, Zones: 1, ToleratedLoss: 0.01}, always(lossTo(2, 0.1)))

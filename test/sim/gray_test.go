@@ -109,8 +109,6 @@ func TestGrayFaults_InOtherClusters(t *testing.T) {
 		{Config{Nodes: 3}, atNode("three_nodes", lossTo(2, 0.03))},
 		{Config{Dual: true}, atNode("dual_stack", lossTo(2, 0.03))},
 		{Config{Dual: true}, atNode("one_family", evenly(0.03, FamilyCut(2, mesh.IPv6)))},
-		{Config{Released: func(p Place) bool { return p.Node%2 == 0 }}, atNode("released_node", lossTo(2, 0.03))},
-		{Config{Released: func(p Place) bool { return p.Node%2 == 1 }}, atNode("released_peers", lossTo(2, 0.03))},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			long.Except(t, "two_nodes", "three_nodes", "stalls_among_six")

@@ -156,7 +156,6 @@ var routineEvents = map[string]func(*onCall){
 func TestLifecycle_RoutineEventsRaiseNoAlarm(t *testing.T) {
 	clusters := map[string]Config{
 		"six": {}, "two": {Nodes: 2}, "dual_stack": {Nodes: 3, Dual: true},
-		"released": {Nodes: 4, Released: func(Place) bool { return true }},
 	}
 	for size, cfg := range clusters {
 		for name, play := range routineEvents {

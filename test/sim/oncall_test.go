@@ -106,9 +106,7 @@ func (o *onCall) evaluateAlerts() {
 	}
 	for _, a := range o.Agents() {
 		for _, peer := range a.FailingPeers() {
-			if !a.IsReleased() { // test/deploy checks that the server's series silence those
-				pairFails(a.Key(), peer)
-			}
+			pairFails(a.Key(), peer)
 		}
 	}
 	for _, a := range v.Agents() {

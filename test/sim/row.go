@@ -42,37 +42,28 @@ func (a *Agent) sendRows() {
 // ReportSoon brings the next update forward, as a changed result of a request does.
 func (a *Agent) ReportSoon() { a.rows.sender.Changed(a.cluster.wall()) }
 
-// report sends an update, or a row if the agent is of a released version.
+// report sends an update.
 func (a *Agent) report(isLeaving bool) {
 	c, r, now := a.cluster, &a.rows, a.cluster.wall()
 	if r.isBusy {
 		r.sender = r.sender.Fork()
 	}
-	sender, nodes := r.sender, a.plan.Nodes
+	sender := r.sender
 	head := r.measurements.Read(now, a.self, a.plan, sender)
 	head.Leaving = isLeaving
 	if c.cfg.Requests != nil {
 		head.Services, head.Checks = c.cfg.Requests(a)
 	}
-	var deliver func(via string)
-	if a.IsReleased() {
-		row := r.measurements.Row(now, sender, head)
-		deliver = func(via string) {
-			c.server.put(row, via)
-			sender.RowAccepted(c.wall(), nodes)
-		}
-	} else {
-		u, index := r.measurements.Update(now, sender, head), a.plan.Index
-		if index.Hash() != r.index {
-			index = nil
-		}
-		deliver = func(via string) {
-			ack, rechecks := c.server.apply(u, index, via)
-			sender.Acked(c.wall(), ack)
-			r.index = ack.Index
-			a.engine.Request(rechecks)
-			a.accepted = r.lists.Follow(c.wall(), c.server.acceptedPaths())
-		}
+	u, index := r.measurements.Update(now, sender, head), a.plan.Index
+	if index.Hash() != r.index {
+		index = nil
+	}
+	deliver := func(via string) {
+		ack, rechecks := c.server.apply(u, index, via)
+		sender.Acked(c.wall(), ack)
+		r.index = ack.Index
+		a.engine.Request(rechecks)
+		a.accepted = r.lists.Follow(c.wall(), c.server.acceptedPaths())
 	}
 	via, wait, isFound := a.findWay()
 	r.isBusy = true

@@ -8,7 +8,7 @@ import (
 	"netchecker/mesh"
 )
 
-// server takes updates and rows as the real one does, without HTTP.
+// server takes updates as the real one does, without HTTP.
 type server struct {
 	cluster  *Cluster
 	matrix   *mesh.Matrix
@@ -71,14 +71,6 @@ func (s *server) receive(sent *mesh.Update, index *mesh.Index) (*mesh.Update, er
 	body := c.codec.EncodeUpdate(nil, sent, index)
 	c.rows.count(body)
 	return c.codec.DecodeUpdate(body, &s.indexes)
-}
-
-// put takes the row of a released agent.
-func (s *server) put(row *mesh.Row, via string) {
-	s.sight(row.Source)
-	if err := s.matrix.Put(row, via, s.clock()); err != nil {
-		s.cluster.rows.Refused++
-	}
 }
 
 func (s *server) sight(a mesh.Agent) {

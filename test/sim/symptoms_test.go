@@ -124,8 +124,7 @@ func TestSymptoms_AreBothNamedInOtherMeshes(t *testing.T) {
 	faults := symptomsOn(site.where)
 	loss, latency, mtu, tcp := faults[0], faults[1], faults[2], faults[3]
 	for name, c := range map[string]Config{
-		"sampled":  {Nodes: 66},
-		"released": {Nodes: 5, Released: func(Place) bool { return true }},
+		"sampled": {Nodes: 66},
 	} {
 		for _, both := range [][2]namedFault{{latency, mtu}, {mtu, tcp}, {tcp, loss}} {
 			t.Run(fmt.Sprintf("%s/%s_then_%s", name, both[0].name, both[1].name), func(t *testing.T) {

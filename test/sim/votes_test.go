@@ -13,10 +13,9 @@ import (
 	"netchecker/test/support/sweep"
 )
 
-// sampled is the smallest mesh that is diagnosed by a sample of its paths. A third of its agents are of a released
-// version, and its budget makes a turn take 7 s, as among 250 nodes.
-var sampled = Config{Nodes: 66, Zones: 3, Seed: 40, Budget: func(Place) int { return probe.DefaultBudget / 4 },
-	Released: func(p Place) bool { return p.Node%9 >= 6 }}
+// sampled is the smallest mesh that is diagnosed by a sample of its paths. Its budget makes a turn take
+// 7 s, as among 250 nodes.
+var sampled = Config{Nodes: 66, Zones: 3, Seed: 40, Budget: func(Place) int { return probe.DefaultBudget / 4 }}
 
 func TestVotes_NameFaultsWithRealAgents(t *testing.T) {
 	sweep.Only(t)

@@ -2,11 +2,11 @@ package main
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 // grayFates are the faults that leave all paths ok, and what they make of grayShare of a node's probes.
@@ -20,27 +20,18 @@ const (
 	stallTime = 100 * time.Millisecond
 )
 
-// encode returns a row as it is posted: with -counts, as a full update with one UDP and one full-size probe a path.
-func (w *world) encode(row *mesh.Row, withTable bool) []byte {
-	if !w.counts {
-		return w.codec.Encode(nil, row, withTable)
-	}
-	u := &mesh.Update{Head: mesh.Row{
-		Source: row.Source, Sequence: row.Sequence, Interval: row.Interval, Doubt: row.Doubt, Services: row.Services,
-	}}
-	u.Tally.Since = row.Sequence - 1
-	for c := range w.table.Len() {
-		to := w.table.Dest(c)
-		if to.Key == row.Source.Key {
-			continue
+// encode returns the full update of a row; with -counts, it counts one UDP and one full-size probe a path.
+func (w *world) encode(row *model.Row) []byte {
+	u := row.Update()
+	if w.counts {
+		u.Outcomes, u.Tally = nil, mesh.Tally{Since: row.Sequence - 1}
+		for c := range w.table.Len() {
+			if to := w.table.Dest(c); to.Key != row.Source.Key {
+				w.count(u, to, probe.UDP)
+				w.count(u, to, probe.MTU)
+			}
 		}
-		change := mesh.Change{Dest: to.DestID(), Cell: row.Cell(c), Heard: row.Heard(c)}
-		u.Changes = append(u.Changes, change)
-		u.Digest += change.Digest()
-		w.count(u, to, probe.UDP)
-		w.count(u, to, probe.MTU)
 	}
-	slices.SortFunc(u.Changes, func(a, b mesh.Change) int { return a.Dest.Compare(b.Dest) })
 	return w.codec.EncodeUpdate(nil, u, nil)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 // world is the agents that are made up and what is broken between them.
@@ -28,7 +29,7 @@ type world struct {
 	agents []mesh.Agent
 	zoneOf map[string]string // by node
 	table  *mesh.Table
-	same   [mesh.Networks]*mesh.Row // what most agents of a network say, in a big mesh; nil until somebody says it
+	same   [mesh.Networks]*model.Row // what most agents of a network say, in a big mesh; nil until somebody says it
 	codec  *mesh.Codec
 	boot   time.Time
 
@@ -144,26 +145,20 @@ func (w *world) post(ctx context.Context, client *http.Client, url string, i int
 		return
 	}
 	url += "/api/v1/agents/" + row.Source.Name + "/row?roster=1"
-	for _, withTable := range []bool{false, true} {
-		body := w.encode(row, withTable)
-		r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
-		if err != nil {
-			return
-		}
-		resp, err := client.Do(r)
-		if err != nil {
-			return
-		}
-		io.Copy(io.Discard, resp.Body)
-		resp.Body.Close()
-		if resp.StatusCode != http.StatusConflict {
-			return
-		}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(w.encode(row)))
+	if err != nil {
+		return
 	}
+	resp, err := client.Do(r)
+	if err != nil {
+		return
+	}
+	io.Copy(io.Discard, resp.Body)
+	resp.Body.Close()
 }
 
 // row is what agent i says now, nil when it is dead.
-func (w *world) row(i int) *mesh.Row {
+func (w *world) row(i int) *model.Row {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	self := w.agents[i]
@@ -177,7 +172,6 @@ func (w *world) row(i int) *mesh.Row {
 		}
 		row := *w.same[self.Network]
 		row.Source, row.Sequence = self, w.sequence
-		row.Seal()
 		return &row
 	}
 	return w.measure(self)
@@ -193,8 +187,8 @@ func (w *world) likeMost(self mesh.Agent) bool {
 
 // measure is the row of an agent, with every cell made up. The path to itself is none to the server,
 // whatever a row says of it.
-func (w *world) measure(self mesh.Agent) *mesh.Row {
-	row := mesh.NewRow(self, w.table)
+func (w *world) measure(self mesh.Agent) *model.Row {
+	row := model.NewRow(self, w.table)
 	row.Sequence, row.Interval = w.sequence, w.interval()
 	for _, f := range w.faults {
 		if f.kind == "doubt" && f.a == self.Node {
@@ -211,7 +205,6 @@ func (w *world) measure(self mesh.Agent) *mesh.Row {
 	if w.services {
 		row.Services = w.checks(self.Key)
 	}
-	row.Seal()
 	return row
 }
 

@@ -109,31 +109,6 @@ const (
 	NodesAbsent Kind = "nodes_absent"
 )
 
-// CutsServices reports whether a fault of this kind makes services fail where it is, so that their
-// failing there is a consequence.
-//
-// Deprecated: what a fault explains depends on the packets that it loses, not on its kind.
-func (k Kind) CutsServices() bool {
-	switch k {
-	case MTUMismatch, DNSFailing, ServiceBroken, ServerUnreachable, AgentDown, AgentUnhealthy,
-		PodSetupFailing, PodRoutingBroken, ConnectionsBroken, PolicyMisapplied:
-		return false
-	}
-	return true
-}
-
-// LetsSomePass reports whether most packets arrive in spite of a fault of this kind. What a service then answers is
-// its own word, and no consequence.
-//
-// Deprecated: see CutsServices.
-func (k Kind) LetsSomePass() bool {
-	switch k {
-	case MTUBlackhole, PartialLoss, FlowBlackhole, ProtocolBlocked, HighLatency:
-		return true
-	}
-	return false
-}
-
 // Severity says how urgent a finding is.
 type Severity string
 

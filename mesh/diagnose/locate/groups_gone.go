@@ -90,8 +90,8 @@ const verdictTime = time.Second
 // Patience is how long after the others have lost a node its own agents may take to report, if they still can.
 func (p *PathStats) Patience(n int) time.Duration {
 	for _, i := range p.Nodes[n].Agent {
-		if i >= 0 && !p.View.SendsUpdates(int(i)) {
-			return mesh.RowDelay(0, 0, len(p.Nodes)) + 5*time.Second // the row, and all ways on which it may come
+		if i >= 0 && !p.View.IsPrompt(int(i)) {
+			return mesh.RowDelay(len(p.Nodes)) + 5*time.Second // the row, and all ways on which it may come
 		}
 	}
 	return 2500 * time.Millisecond

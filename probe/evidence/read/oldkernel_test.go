@@ -128,18 +128,6 @@ func TestMatchRoutes_ReplacesTheDestinationByItsRoute(t *testing.T) {
 	}
 }
 
-func TestCountsForwardedLate_BeforeLinux67(t *testing.T) {
-	t.Parallel()
-	for release, want := range map[string]bool{
-		"3.10.0-1160.el7.x86_64": true, "4.18.0-553.el8_10.x86_64": true, "5.4.0-200-generic": true, "6.6.58+": true,
-		"6.7.0": false, "6.12.9-amd64": false, "7.0-rc1": false, "": true,
-	} {
-		if got := countsForwardedLate(release); got != want {
-			t.Errorf("%q: %t, want %t", release, got, want)
-		}
-	}
-}
-
 func TestRetryDump_RepeatsInterruptedDumps(t *testing.T) {
 	t.Parallel()
 	for interruptions, want := range map[int]int{0: 1, 3: 4, 1000: dumpTries} {

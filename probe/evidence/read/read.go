@@ -115,7 +115,6 @@ func (r *reading) files() {
 	var err error
 	r.Counters, err = readCounters(r.part())
 	r.missing("counters", err)
-	r.ForwardedLate = countsForwardedLate(kernelRelease())
 	r.Sysctls, err = readSysctls(r.part(), r.Links, r.wanted.self)
 	r.missing("sysctls", err)
 	r.Listeners, err = readListeners(r.part(), r.wanted.ports)

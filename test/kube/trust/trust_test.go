@@ -34,6 +34,7 @@ import (
 	"netchecker/mesh/kube"
 	"netchecker/probe"
 	"netchecker/test/kube/controlplane"
+	"netchecker/test/support/model"
 )
 
 var plane *controlplane.Plane
@@ -121,13 +122,12 @@ func (p *place) report(name string, node int, token string) error {
 	defer c.Close()
 	table, err := mesh.NewTable([]mesh.Dest{{Key: key}, {Key: mesh.Key{Node: "other"}}})
 	must(p.t, err)
-	row := mesh.NewRow(self, table)
+	row := model.NewRow(self, table)
 	row.Sequence, row.Interval = 1, time.Second
 	row.Set(1, &[probe.Kinds]probe.Status{{State: probe.OK}})
-	row.Seal()
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
-	_, _, err = c.PostRow(ctx, p.at, nil, 1, mesh.NewCodec().Encode(nil, row, true), 0)
+	_, _, err = c.PostUpdate(ctx, p.at, nil, row.Update(), nil, 0)
 	return err
 }
 

@@ -256,7 +256,7 @@ func (c *Comparison) RouteHolders(addrs []netip.Addr) map[netip.Addr]string {
 	return holders
 }
 
-// isOwnRange reports whether a route is that to a node's own pods. Released agents leave out those to single pods,
+// isOwnRange reports whether a route is that to a node's own pods. Agents leave out those to single pods,
 // but Calico has a blackhole route behind them for the node's block.
 func (c *Comparison) isOwnRange(n int, r *evidence.Route) bool {
 	return r.Dev != "" && !r.Via.IsValid() || r.Type == evidence.RouteBlackhole && r.Dst.Contains(c.Addr(n, mesh.Pod))

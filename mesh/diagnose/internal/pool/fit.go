@@ -207,17 +207,17 @@ func (f *fitter) areAlike(nodes []int) bool {
 	return roots[len(roots)-1-len(roots)/8] <= 1.25*roots[(len(roots)-1)/2]+2
 }
 
-// areMostlyReleased reports whether most nodes of a group count no probes of their own. All their counted packets are
-// then requests in one direction and replies in the other, which alone can set them apart during an upgrade.
-func (f *fitter) areMostlyReleased(nodes []int) bool {
-	released := 0
+// areMostlyUncounted reports whether most nodes of a group have reported no probes of their own. All their counted
+// packets are then requests in one direction and replies in the other, which alone can set them apart.
+func (f *fitter) areMostlyUncounted(nodes []int) bool {
+	uncounted := 0
 	for _, n := range nodes {
 		packets := f.nodePackets(n)
 		if f.weights[n] > 0 && packets.sum(both(fromNodes)) == 0 {
-			released++
+			uncounted++
 		}
 	}
-	return released > 1 && 3*released > 2*len(nodes)
+	return uncounted > 1 && 3*uncounted > 2*len(nodes)
 }
 
 // try scores a place by the direction that fits best.
@@ -235,7 +235,7 @@ func (f *fitter) try(p Place, cost float64) {
 		degrees := f.degrees(nil, both(allPaths))
 		p = Place{Nodes: []int{slices.MaxFunc(p.Nodes, func(a, b int) int { return int(degrees[a] - degrees[b]) })}}
 	}
-	if !f.areAlike(p.Nodes) || f.areMostlyReleased(p.Nodes) {
+	if !f.areAlike(p.Nodes) || f.areMostlyUncounted(p.Nodes) {
 		return
 	}
 	for _, of := range []selection{{outward: allPaths}, {inward: allPaths}, both(allPaths)} {

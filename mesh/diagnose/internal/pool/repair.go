@@ -65,7 +65,7 @@ func (p *Pool) ShowsRepair(of Subject) bool {
 	packets := s.packets(place, withoutGaps)
 	rate := packets.sum(hit)
 	switch {
-	case rate == 0: // agents before 2.2.0 count nothing
+	case rate == 0: // no counts have arrived
 		return observed >= statesKnown
 	case s.signal == interruptions:
 		from, isProbed := s.sinceProbedFor(place, hit, 1.5*of.PeriodSeconds+longestOutage)

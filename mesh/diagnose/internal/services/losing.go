@@ -66,8 +66,8 @@ func (e *Evaluator) countedSuspect(s *service, f *loss.Fault) *input {
 	return in
 }
 
-// windowSuspect returns the suspect for a heavy loss that only the states of agents show, or nil. Agents before release
-// 2.2.0 count nothing, and none counts failed lookups. The named nodes have a suspect already.
+// windowSuspect returns the suspect for a heavy loss that only the states of agents show, or nil. Agents count no
+// failed lookups. The named nodes have a suspect already.
 func (e *Evaluator) windowSuspect(s *service, named []string) *input {
 	slices.Sort(named)
 	nodes := slices.DeleteFunc(s.nodes(lossy), func(n string) bool {

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/support/model"
 )
 
 // Mesh has the nodes node1, node2 and so on, each with two agents that have just reported.
@@ -64,25 +65,24 @@ func (m Mesh) View(t testing.TB) *mesh.View {
 		t.Fatal(err)
 	}
 	for _, member := range roster.Agents {
-		if err := matrix.Put(m.row(member.Agent, table), "", now); err != nil {
+		if err := m.row(member.Agent, table).Send(matrix, now); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return matrix.View(now)
 }
 
-func (m Mesh) row(source mesh.Agent, table *mesh.Table) *mesh.Row {
-	head := mesh.Row{Source: source, Interval: time.Second, Turn: probe.LeastPeriod, Sequence: 1}
+func (m Mesh) row(source mesh.Agent, table *mesh.Table) *model.Row {
+	row := model.NewRow(source, table)
+	row.Interval, row.Turn, row.Sequence = time.Second, probe.LeastPeriod, 1
 	if m.Head != nil {
-		m.Head(&head)
+		m.Head(&row.Row)
 	}
-	row := mesh.RowOf(head, table)
 	for column := range table.Len() {
 		if to := table.Dest(column).Key; to != source.Key {
 			row.Set(column, m.statuses(source.Key, to))
 		}
 	}
-	row.Seal()
 	return row
 }
 

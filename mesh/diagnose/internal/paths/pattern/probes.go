@@ -198,7 +198,7 @@ func (p *Pattern) IsDiscovered() bool {
 }
 
 // WithSharedPathMTU adds a suspect without failing paths if the agents have agreed on a smaller MTU. It replaces the
-// nodes whose agents are told the same MTU but have not accepted it yet, or are of an earlier release.
+// nodes whose agents are told the same MTU but have not accepted it yet.
 func WithSharedPathMTU(stats *locate.PathStats, suspects []locate.Suspect) []locate.Suspect {
 	members := func(yield func(*mesh.Member) bool) {
 		for i := 0; i < stats.View.Len() && yield(stats.View.Agent(i)); i++ {
