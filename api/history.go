@@ -23,6 +23,10 @@ type History interface {
 	// FindingsSince returns the findings that were open at some time in between, ClosedAt set for those
 	// that have closed since, the latest first.
 	FindingsSince(since, until time.Time) []diagnose.Finding
+	// FirstText returns the text with which a finding opened.
+	FirstText(id string) (text show.FindingText, isKnown bool)
+	// Nodes returns the nodes that were in the mesh at some time in between.
+	Nodes(ctx context.Context, since, until time.Time) ([]string, error)
 	// Changes returns a page of what changed, the earliest first.
 	Changes(ctx context.Context, q ChangeQuery) (show.ChangePage, error)
 	// Err says what keeps the history from being kept, nil when it works.

@@ -90,18 +90,13 @@ func (s *Server) getHistory(c echo.Context) error {
 	return out.WriteJSON(c.Response())
 }
 
-// nodeLister is an optional part of History, which other modules may implement as it was released.
-type nodeLister interface {
-	Nodes(ctx context.Context, since, until time.Time) ([]string, error)
-}
-
 // findPastEnds is findEnds with the nodes that have left the mesh since.
 func (s *Server) findPastEnds(ctx context.Context, q *ChangeQuery) (err error) {
 	agents := s.View().Agents()
 	isMissing := func(name string) bool { return name != "" && !hasNode(agents, name) }
 	var former []string
-	if lister, ok := s.cfg.History.(nodeLister); ok && (isMissing(q.Filter.Source) || isMissing(q.Filter.Destination)) {
-		if former, err = lister.Nodes(ctx, q.Since, q.Until); err != nil {
+	if isMissing(q.Filter.Source) || isMissing(q.Filter.Destination) {
+		if former, err = s.cfg.History.Nodes(ctx, q.Since, q.Until); err != nil {
 			return err
 		}
 	}
@@ -109,11 +104,6 @@ func (s *Server) findPastEnds(ctx context.Context, q *ChangeQuery) (err error) {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	return nil
-}
-
-// firstTexts is an optional part of History, like nodeLister.
-type firstTexts interface {
-	FirstText(id string) (text show.FindingText, isKnown bool)
 }
 
 // pastFindings returns the findings of a time that are about the nodes of its filter.
@@ -124,10 +114,8 @@ func (s *Server) pastFindings(q *ChangeQuery) (list []show.PastFinding) {
 			continue
 		}
 		past := show.PastFinding{Finding: f}
-		if texts, ok := s.cfg.History.(firstTexts); ok {
-			if text, isKnown := texts.FirstText(f.ID); isKnown && text.Summary != f.Summary {
-				past.OpenedAs = &text
-			}
+		if text, isKnown := s.cfg.History.FirstText(f.ID); isKnown && text.Summary != f.Summary {
+			past.OpenedAs = &text
 		}
 		list = append(list, past)
 	}

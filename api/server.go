@@ -74,9 +74,9 @@ type Deliveries struct {
 	Accepted, Refused, Failed uint64
 }
 
-// Matrix is where rows go and views come from: a *mesh.Matrix.
+// Matrix is where updates go and views come from: a *mesh.Matrix.
 type Matrix interface {
-	Put(row *mesh.Row, via string, now time.Time) error
+	intake.Matrix
 	View(now time.Time) *mesh.View
 }
 
@@ -148,9 +148,8 @@ type Config struct {
 	PodAddrs func(name string) []netip.Addr
 	// PodPlace returns where a pod runs; nil searches what Expected lists.
 	PodPlace func(name string) (at mesh.Key, isKnown bool)
-	// PodGone and SignsOld are as in trust.Config; nil where nobody knows.
-	PodGone  func(name string, at mesh.Key) bool
-	SignsOld func(name string, boot uint64) bool
+	// PodGone is as in trust.Config; nil where nobody knows.
+	PodGone func(name string, at mesh.Key) bool
 	// AllowUnsigned takes reports, not rows, without a signature: those of old agents.
 	AllowUnsigned bool
 	// CheckSender is as in trust.Config.
@@ -300,7 +299,7 @@ func (s *Server) connect() {
 	maxAgents := func() int { return cmp.Or(cfg.MaxAgents, cfg.Peers.Room()) }
 	t := trust.Config{
 		Auth: cfg.Auth, Keys: cfg.Keys, MeshKeys: cfg.MeshKeys, AllowUnsigned: cfg.AllowUnsigned,
-		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone, SignsOld: cfg.SignsOld,
+		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone,
 		CheckSender: cfg.CheckSender, MaxAgents: maxAgents, Now: s.now, Log: s.log,
 	}
 	s.gate, s.enroller = trust.NewGate(t), trust.NewEnroller(t, cfg.Enrolment, s.place)

@@ -421,7 +421,6 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 	if err := s.trust.apply(&cfg); err != nil {
 		return nil, err
 	}
-	cfg.SignsOld = s.signsOld
 	face, err := api.New(cfg)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ type Finding struct {
 	// ID stays the same for as long as the finding lasts.
 	ID string `json:"id"`
 	// Key names what the finding was about when it opened. Unlike the ID, it is the same when the fault comes back.
-	// Alerts have it as their label "finding". Releases up to 2.3.0 neither send nor store it.
+	// Alerts have it as their label "finding". Findings that releases up to 2.3.0 stored have none.
 	Key string `json:"key,omitempty"`
 	// Alert has the labels of the finding's alert; read them with AlertLabels.
 	Alert Labels `json:"-"`
@@ -42,7 +42,7 @@ type Finding struct {
 	Title       string `json:"title,omitempty"`
 	Detail      string `json:"detail,omitempty"`
 	Remediation string `json:"remediation,omitempty"`
-	// Remedy has the steps from which Remediation and Check are rendered. Findings of releases before 2.3.0 have none.
+	// Remedy has the steps from which Remediation and Check are rendered. Those stored before 2.3.0 have none.
 	Remedy   []causes.Step `json:"remedy,omitempty"`
 	Location Location      `json:"location"`
 	// Cause is why; "" when the evidence does not decide. Its claim says whether it is proven or only the likeliest.
@@ -67,7 +67,7 @@ type Finding struct {
 	Claims []causes.Claim `json:"claims,omitempty"`
 	// Services are the names of the checked services that the finding is about.
 	Services []string `json:"services,omitempty"`
-	// Extent says how much fails at the location. Findings of releases before 2.3.0 have none.
+	// Extent says how much fails at the location. Those stored before 2.3.0 have none.
 	Extent *accept.Extent `json:"extent,omitempty"`
 	// Accepted is the entry of the accepted findings that matches it; nil for none.
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
@@ -113,8 +113,8 @@ const (
 	Located Grade = "located"
 )
 
-// Grade derives the grade from the cause and the claims, which older servers and stored findings have too. Previews
-// of 2.0.0 have no claims, so their causes are only probable.
+// Grade derives the grade from the cause and the claims, which stored findings have too. The earliest
+// of those have no claims, so their causes are only probable.
 func (f *Finding) Grade() Grade {
 	switch {
 	case f.Cause == causes.CauseUnknown:
@@ -153,8 +153,8 @@ func (l *Location) Blamed() []string {
 	return l.Nodes
 }
 
-// Selector names a set of paths. It is no alias, because releases declare the type in this package.
-type Selector causes.Selector
+// Selector names a set of paths.
+type Selector = causes.Selector
 
 // Headline is the label and the summary in a line.
 func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Label(), f.Summary) }
@@ -185,13 +185,10 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 		Alert: a.AlertLabels, LastObserved: a.LastObserved, MergedInto: a.MergedInto,
 		ID: a.ID, Key: cmp.Or(a.PublishedKey, a.Key.String()), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation, Remedy: a.Text.Steps,
-		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
+		Location: Location(a.Location), Paths: append([]Selector{}, a.Paths...), Walked: a.Walked,
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
 	}
 	f.Location.Nodes, f.Location.Groups = orEmpty(f.Location.Nodes), orEmpty(f.Location.Groups)
-	for i, s := range a.Paths {
-		f.Paths[i] = Selector(s)
-	}
 	if !a.Closed.IsZero() {
 		f.ClosedAt = new(a.Closed)
 	}
