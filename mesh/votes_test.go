@@ -95,12 +95,12 @@ func TestVotes_AbstainWhereOutcomeAndCellDisagree(t *testing.T) {
 	}
 }
 
-func TestVotes_OfRowsCoverAllDestinationsAlike(t *testing.T) {
+func TestAppendSample_CoversAllDestinationsAlike(t *testing.T) {
 	b := newBallot(t)
 	v, witnesses := b.View(b.now), map[uint32]int{}
 	for i := range v.Len() {
 		seen := map[uint32]bool{}
-		for _, vote := range v.Votes(nil, i, probe.UDP, SampleSize) {
+		for _, vote := range v.appendSample(nil, i, SampleSize) {
 			if !seen[vote.Place] {
 				witnesses[vote.Place]++
 			}

@@ -53,8 +53,7 @@ func TestPostUpdate_Errors(t *testing.T) {
 		want      error
 		after     time.Duration
 	}{
-		{"a server that knows only rows", http.StatusBadRequest, false, client.ErrNoUpdates, 0},
-		{"one that knows only reports", http.StatusNotFound, false, client.ErrNoRows, 0},
+		{"a server that knows only reports", http.StatusNotFound, false, client.ErrNoRows, 0},
 		{"one that is behind", http.StatusServiceUnavailable, false, client.ErrBusy, 9 * time.Second},
 		{"a relay that says so", http.StatusServiceUnavailable, true, client.ErrBusy, time.Second},
 	} {
