@@ -1044,8 +1044,8 @@ paths:
       parameters:
         - name: detail
           in: query
-          description: which series to export; `pairs` is recommended
-          schema: {type: string, enum: [full, pairs, nodes], default: full}
+          description: which series to export
+          schema: {type: string, enum: [full, pairs, nodes], default: pairs}
       responses:
         "400":
           description: an unknown detail

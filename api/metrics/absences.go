@@ -10,7 +10,7 @@ var nodeAbsent = series.NewFamily("netchecker_node_absent",
 	[]string{"node", "phase"})
 
 // collectAbsences names the absent nodes, and accepts what their agents export: these may not reach the server, and
-// need not be in the view. The label agent is empty, or the rules would ignore missed reports for another hour.
+// need not be in the view. Their label agent is empty.
 func collectAbsences(large *series.Sink, view *mesh.View) {
 	nodes := view.Absences().Nodes
 	for node, absence := range nodes {

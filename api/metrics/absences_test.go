@@ -14,7 +14,7 @@ func TestServerCollector_ExcusesAbsentNodes(t *testing.T) {
 			"agent-pod-2": {Phase: mesh.PhaseLeaving}, "agent-pod-3": {Phase: mesh.PhaseLeaving},
 		},
 	}, epoch)
-	small, large := NewServerCollector(s, "", 4), NewServerCollector(s, "", 0)
+	small, large := fullCollector(s, "", 4), fullCollector(s, "", 0)
 	const excused, measured = 8*7 - 5*4, 3 * 4
 	for name, want := range map[string][2]int{
 		"node_absent": {2, 2}, "silence_accepted": {5, 5},

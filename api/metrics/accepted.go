@@ -47,7 +47,6 @@ func collectAccepted(ch chan<- prometheus.Metric, large *series.Sink, view *mesh
 	for _, e := range entries {
 		series.Gauge(ch, acceptedEntry, 1, strconv.Itoa(e.Number), string(e.State), series.Valid(e.Reason))
 	}
-	collectExpectedPeers(large, view)
 	silent := map[[2]string]int{}
 	for i, a := range view.Agents() {
 		if view.IsSilenceAccepted(i) {

@@ -9,7 +9,7 @@ import (
 
 func TestServerCollector_MarksWhatIsAccepted(t *testing.T) {
 	s, entry := newSource(t, 4), mesh.AcceptedEntry{Number: 1, Reason: `a "b" \`, State: mesh.EntryMatched}
-	small, large := NewServerCollector(s, "", 4), NewServerCollector(s, "", 0)
+	small, large := fullCollector(s, "", 4), fullCollector(s, "", 0)
 	before := count(t, large, "netchecker_path_state")
 	s.open = []diagnose.Finding{{Accepted: &entry}}
 	s.matrix.SetAcceptance(mesh.Acceptance{

@@ -140,7 +140,7 @@ func TestSeries_MeetTheirTargets(t *testing.T) {
 		nodes, zones, pairs int
 		isDualStack         bool
 	}{
-		{nodes: 100, zones: 3, pairs: 60_000}, {nodes: 100, zones: 3, pairs: 60_000, isDualStack: true},
+		{nodes: 100, zones: 3, pairs: 70_000}, {nodes: 100, zones: 3, pairs: 70_000, isDualStack: true},
 		{nodes: 1000, zones: 3, pairs: 300 * 1000}, {nodes: 1000, zones: 50, pairs: 300 * 1000},
 		{nodes: 1000, zones: 500, pairs: 300 * 1000}, {nodes: 5000, zones: 3, pairs: 300 * 5000},
 	} {
@@ -152,7 +152,7 @@ func TestSeries_MeetTheirTargets(t *testing.T) {
 		}
 		want := 0
 		if c.nodes <= pairedNodes {
-			want = 3 * c.nodes * (c.nodes - 1)
+			want = 4 * c.nodes * (c.nodes - 1)
 		}
 		if pairs-nodes != want {
 			t.Errorf("%+v: pairs adds %d series, want %d", c, pairs-nodes, want)

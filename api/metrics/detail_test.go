@@ -65,7 +65,7 @@ func TestDetail_RejectsOtherValues(t *testing.T) {
 				t.Errorf("%.40s: %d %.200s", query, w.Code, w.Body)
 			}
 		}
-		wantSamples(t, h, "detail=full", "n", samples(h, "", "n")...)
+		wantSamples(t, h, "", "n", samples(h, "detail=pairs", "n")...)
 	}
 }
 
@@ -81,11 +81,29 @@ func TestDetail_PairsHaveTheWorstState(t *testing.T) {
 		`netchecker_path_state{destination="node2",family="ipv4",path="pod-to-pod",source="node1"} 3`,
 		`netchecker_path_state{destination="node2",family="ipv4",path="pod-to-host",source="node1"} 2`)
 	wantSamples(t, h, "detail=pairs", `netchecker_pair_(rtt|loss).*source="node3"`)
-	if got := samples(h, "detail=pairs", "netchecker_pair_rtt"); len(got) != 4 {
+	if got := samples(h, "detail=pairs", "netchecker_pair_rtt"); len(got) != 4*2 {
 		t.Errorf("round trips: %q", got)
 	}
 	wantSamples(t, faultyAgent(), "detail=pairs", "netchecker_path_",
 		`netchecker_path_up{destination="node2",family="ipv4",path="pod-to-pod",probe="udp",source="node1"} 0`)
+}
+
+func TestPairRTT_HasOneSeriesForEachNetwork(t *testing.T) {
+	// The way from the pod of node1 to the host of node2 is the slowest. Updates round the times.
+	wantSamples(t, Handler(newSource(t, 3), "", 30), "", `netchecker_pair_rtt.*destination="node2".*source="node1"`,
+		`netchecker_pair_rtt_seconds{destination="node2",network="pod",source="node1"} 0.001024`,
+		`netchecker_pair_rtt_seconds{destination="node2",network="host",source="node1"} 0.000292131`)
+}
+
+func TestOriginalSeries_ExistAtEveryLevelAndSize(t *testing.T) {
+	for _, nodes := range []int{3, 2 * pairedNodes} {
+		h := Handler(newCluster(t, nodes, 3, false), "", 30)
+		for _, query := range []string{"", "detail=nodes", "detail=full"} {
+			if got, want := len(samples(h, query, "ncagent_")), 10*2*nodes; got != want {
+				t.Errorf("%d nodes, %q: %d series, want %d", nodes, query, got, want)
+			}
+		}
+	}
 }
 
 func TestPair_IsUnknownIfOnePathIs(t *testing.T) {

@@ -39,7 +39,7 @@ func collectFindings(ch chan<- prometheus.Metric, open []diagnose.Finding) {
 			left++
 		default:
 			seen[key] = true
-			if !f.IsRoutine() { // released rules alert on every series
+			if !f.IsRoutine() { // users' rules alert on every series
 				series.Gauge(ch, finding, 1, key[:]...)
 			}
 			series.Gauge(ch, findingSince, float64(f.Since.UnixMilli())/1e3,

@@ -17,7 +17,7 @@ func at1(scope locate.Scope, nodes ...string) diagnose.Location {
 
 func TestAFindingHasASeriesForAsLongAsItIsOpen(t *testing.T) {
 	s := newSource(t, 3)
-	c := NewServerCollector(s, "1.2.3", 30)
+	c := fullCollector(s, "1.2.3", 30)
 	if n := count(t, c, "netchecker_finding"); n != 0 {
 		t.Errorf("%d series in a healthy mesh", n)
 	}
@@ -60,7 +60,7 @@ func TestTooManyFindingsAreCounted(t *testing.T) {
 	for i := range s.open {
 		s.open[i].Key = fmt.Sprint("key", i)
 	}
-	c := NewServerCollector(s, "", 0)
+	c := fullCollector(s, "", 0)
 	if n := count(t, c, "netchecker_finding"); n != maxFindings {
 		t.Errorf("%d series, want %d", n, maxFindings)
 	}
@@ -71,7 +71,7 @@ func TestTooManyFindingsAreCounted(t *testing.T) {
 
 func TestFindings_LatencyHasASeriesToAlertOnOnceItIsAWarning(t *testing.T) {
 	s := newSource(t, 2)
-	c := NewServerCollector(s, "", 0)
+	c := fullCollector(s, "", 0)
 	for want, severity := range []causes.Severity{causes.Info, causes.Warning} {
 		s.open = []diagnose.Finding{{Kind: causes.HighLatency, Severity: severity}}
 		got, shown := count(t, c, "netchecker_finding"), count(t, c, "netchecker_finding_since_timestamp_seconds")

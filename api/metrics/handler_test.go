@@ -55,7 +55,7 @@ func scrape(t *testing.T, h http.Handler, accept, encoding string) (contentType 
 
 func TestHandler_ServesWhatTheRegistryServes(t *testing.T) {
 	const proto = "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding="
-	s := newSource(t, 9) // enough for several chunks
+	s := newSource(t, 30) // enough for several chunks
 	s.series[1].Probes = (&wire.Report{NetworkProbes: []probe.HTTPResult{
 		{URL: "http://a\"b\n\\ö\xff/", Total: 9}, {URL: "http://" + strings.Repeat("long", 100), Total: 86_400_000},
 	}}).Series()

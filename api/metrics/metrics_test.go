@@ -177,6 +177,15 @@ func path(between string) (s [probe.Kinds]probe.Status) {
 	return s
 }
 
+// atFull collects at detail=full.
+type atFull struct{ *ServerCollector }
+
+func (c atFull) Collect(ch chan<- prometheus.Metric) { c.export(series.Full, ch, series.Channel(ch)) }
+
+func fullCollector(s Source, version string, pairNodes int) prometheus.Collector {
+	return atFull{NewServerCollector(s, version, pairNodes)}
+}
+
 // compare holds a collector's series against a golden file and the linter of the naming rules.
 // (testutil.GatherAndCompare would do, for one more module to depend on.)
 func compare(t *testing.T, name string, c prometheus.Collector) {
@@ -227,29 +236,29 @@ func TestTheServersSeries(t *testing.T) {
 		{URL: "http://a\"b\n/", Total: 9},
 	}}).Series()
 	s.series[1].Probes = nan
-	compare(t, "server.prom", NewServerCollector(s, "1.2.3", 30))
+	compare(t, "server.prom", fullCollector(s, "1.2.3", 30))
 }
 
 func TestBeyondTheLimitOnlyPathsThatAreNotOKHaveSeries(t *testing.T) {
 	s := newSource(t, 4)
-	all := count(t, NewServerCollector(s, "", 4), "netchecker_path_up")
-	few := count(t, NewServerCollector(s, "", 3), "netchecker_path_up")
+	all := count(t, fullCollector(s, "", 4), "netchecker_path_up")
+	few := count(t, fullCollector(s, "", 3), "netchecker_path_up")
 	if all != 6*7*4-1 || few != 7 {
 		t.Errorf("%d series for all paths, %d for those that are not ok", all, few)
 	}
-	all = count(t, NewServerCollector(s, "", 4), "netchecker_path_state")
-	few = count(t, NewServerCollector(s, "", 3), "netchecker_path_state")
+	all = count(t, fullCollector(s, "", 4), "netchecker_path_state")
+	few = count(t, fullCollector(s, "", 3), "netchecker_path_state")
 	if all != 8*7 || few != 2 { // the silent node's are unknown, which is a state
 		t.Errorf("the states of %d paths among all, of %d among those that are not ok", all, few)
 	}
-	if n := count(t, NewServerCollector(s, "", 3), "netchecker_node_paths"); n != 4*2*4 {
+	if n := count(t, fullCollector(s, "", 3), "netchecker_node_paths"); n != 4*2*4 {
 		t.Errorf("%d series of nodes", n)
 	}
 }
 
 func TestNoSeriesOutlivesItsNode(t *testing.T) {
 	s := newSource(t, 3)
-	c := NewServerCollector(s, "", 30)
+	c := fullCollector(s, "", 30)
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(c)
 	if n := mentions(t, registry, "node3"); n == 0 {
@@ -389,7 +398,7 @@ func apart(t testing.TB, n int) *source {
 
 func TestOfTooManyBadPathsTheOthersAreCounted(t *testing.T) {
 	s := apart(t, 60)
-	c := NewServerCollector(s, "", 30)
+	c := fullCollector(s, "", 30)
 	if n := count(t, c, "netchecker_path_state"); n != maxPaths {
 		t.Errorf("%d paths have series, want %d", n, maxPaths)
 	}

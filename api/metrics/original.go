@@ -17,27 +17,25 @@ var (
 	httpProbes = [...]struct {
 		family *series.Family
 		value  func(*wire.ProbeSeries) float64
-		// isAtEveryLevel is set for the result, and for what the original alerts read.
-		isAtEveryLevel bool
 	}{
 		{httpProbe("ncagent_http_probe_connection_result", "Connection result: 0 - error, 1 - success."),
-			func(p *wire.ProbeSeries) float64 { return p.ConnectionResult }, true},
+			func(p *wire.ProbeSeries) float64 { return p.ConnectionResult }},
 		{httpProbe("ncagent_http_probe_code", "HTTP status code, 0 if there was no answer."),
-			func(p *wire.ProbeSeries) float64 { return p.HTTPCode }, false},
+			func(p *wire.ProbeSeries) float64 { return p.HTTPCode }},
 		{httpProbe("ncagent_http_probe_total_time_ms", "Total duration of the HTTP request in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.Total }, false},
+			func(p *wire.ProbeSeries) float64 { return p.Total }},
 		{httpProbe("ncagent_http_probe_content_transfer_time_ms",
 			"Time from the first byte of the answer to the last in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.ContentTransfer }, false},
+			func(p *wire.ProbeSeries) float64 { return p.ContentTransfer }},
 		{httpProbe("ncagent_http_probe_tcp_connection_time_ms", "Time of the TCP handshake in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.TCPConnection }, true},
+			func(p *wire.ProbeSeries) float64 { return p.TCPConnection }},
 		{httpProbe("ncagent_http_probe_dns_lookup_time_ms", "Time of the DNS lookup in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.DNSLookup }, true},
+			func(p *wire.ProbeSeries) float64 { return p.DNSLookup }},
 		{httpProbe("ncagent_http_probe_connect_time_ms", "Time to connect, including the DNS lookup, in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.Connect }, false},
+			func(p *wire.ProbeSeries) float64 { return p.Connect }},
 		{httpProbe("ncagent_http_probe_server_processing_time_ms",
 			"Time from the request to the first byte of the answer in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.ServerProcessing }, false},
+			func(p *wire.ProbeSeries) float64 { return p.ServerProcessing }},
 	}
 )
 
@@ -46,7 +44,7 @@ func httpProbe(name, help string) *series.Family {
 }
 
 // collectOriginal makes one family after the other, so that the sink need not keep any.
-func collectOriginal(sink *series.Sink, detail series.Detail, agents []api.AgentSeries) {
+func collectOriginal(sink *series.Sink, agents []api.AgentSeries) {
 	for i := range agents {
 		sink.Count(reportCount, agents[i].Reports, agents[i].Label)
 	}
@@ -56,9 +54,6 @@ func collectOriginal(sink *series.Sink, detail series.Detail, agents []api.Agent
 	}
 	sink.Flush()
 	for _, p := range httpProbes {
-		if detail != series.Full && !p.isAtEveryLevel {
-			continue
-		}
 		for i := range agents {
 			a := &agents[i]
 			for j := range a.Probes {

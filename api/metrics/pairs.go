@@ -18,11 +18,12 @@ var (
 			"absent while the pair is unknown. For a minute after a pause of scrapes, it covers the pause.",
 		[]string{"source", "destination"})
 	pairRTT = series.NewFamily("netchecker_pair_rtt_seconds",
-		"Round trip of the slowest of these paths that answers; absent while the pair is unknown.",
-		[]string{"source", "destination"})
+		"Round trip by network: host is host-to-host, pod the slowest of the three other kinds that answers. "+
+			"Absent while the pair is unknown.",
+		[]string{"source", "destination", "network"})
 )
 
-// pairedNodes is the least series.Limit for the series of all pairs. They are then as many as all other series.
+// pairedNodes is the least series.Limit for the series of all pairs. They then outnumber all other series.
 const pairedNodes = 100
 
 // CountedNodes returns up to how many nodes the metrics need the totals of each path.
@@ -32,13 +33,15 @@ func CountedNodes(pairNodes int) int { return series.Ceiling(max(pairNodes, pair
 type pair struct {
 	// states has the bit mesh.WantState of each path's state.
 	states uint8
-	rtt    time.Duration
+	// rtt is that of the slowest path that tests each network.
+	rtt [mesh.Networks]time.Duration
 }
 
 func (p *pair) add(path *mesh.Path) {
 	p.states |= mesh.WantState(path.State)
 	if udp := &path.Probes[probe.UDP]; udp.State == probe.OK || udp.State == probe.Degraded {
-		p.rtt = max(p.rtt, udp.RTT)
+		network := networkOf(path.Kind())
+		p.rtt[network] = max(p.rtt[network], udp.RTT)
 	}
 }
 
@@ -85,8 +88,10 @@ func collectPairs(to *series.Sink, view *mesh.View, window *lossWindow) {
 		if ratio, isKnown := lossSince(now.totals[at], before.of(source, destination)); isKnown {
 			to.Add(pairLoss, ratio, source, destination)
 		}
-		if p.rtt > 0 {
-			to.Add(pairRTT, p.rtt.Seconds(), source, destination)
+		for network, rtt := range p.rtt {
+			if rtt > 0 {
+				to.Add(pairRTT, rtt.Seconds(), source, destination, mesh.Network(network).String())
+			}
 		}
 	}
 }

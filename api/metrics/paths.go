@@ -57,6 +57,6 @@ func collectPath(to *series.Sink, view *mesh.View, ref mesh.Ref, total mesh.Prob
 	labels := []string{source, destination, kind.String(), p.Family.String()}
 	to.Add(pathState, float64(p.State), labels...)
 	series.CollectPath(to, source, destination, kind, p.Family, new(p.Measured()))
-	series.CollectPathAccepted(to, p.IsAccepted || p.IsExcused, labels...) // older agents export them as failing
+	series.CollectPathAccepted(to, p.IsAccepted || p.IsExcused, labels...)
 	series.CollectPathProbes(to, total, labels...)
 }

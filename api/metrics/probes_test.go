@@ -16,7 +16,7 @@ import (
 func checkProbeSeries(t *testing.T, h http.Handler, want ...string) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	h.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	h.ServeHTTP(w, httptest.NewRequest("GET", "/metrics?detail=full", nil))
 	got := regexp.MustCompile(`(?m)^netchecker_(node|zone|path)_probes_.*`).FindAllString(w.Body.String(), -1)
 	if slices.Sort(got); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -26,7 +26,7 @@ func checkProbeSeries(t *testing.T, h http.Handler, want ...string) {
 func TestProbes_HaveSeriesOnlyWhereCounted(t *testing.T) {
 	s := newSource(t, 3)
 	s.matrix.KeepPathTotals(3)
-	checkProbeSeries(t, Handler(s, "", 3)) // all rows are those of released agents
+	checkProbeSeries(t, Handler(s, "", 3))
 
 	from, to := agent(3, mesh.Host), agent(2, mesh.Pod)
 	u := &mesh.Update{Head: mesh.Row{Source: from, Sequence: 1, Interval: time.Second}}

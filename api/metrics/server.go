@@ -52,7 +52,7 @@ type ServerCollector struct {
 	pairLoss           lossWindow
 }
 
-// NewServerCollector returns the collector over source. Every path has series of its own up to
+// NewServerCollector returns the collector over source. At series.Full, every path has series of its own up to
 // pairNodes nodes; beyond, only those that are not ok have.
 func NewServerCollector(source Source, version string, pairNodes int) *ServerCollector {
 	return &ServerCollector{source: source, version: version, pairNodes: pairNodes}
@@ -129,9 +129,9 @@ var (
 // with the cluster, and such a collector is unchecked.
 func (c *ServerCollector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect implements prometheus.Collector.
+// Collect implements prometheus.Collector, at the default level.
 func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) {
-	c.export(series.Full, ch, series.Channel(ch))
+	c.export(series.Pairs, ch, series.Channel(ch))
 }
 
 // export sends the families that grow with the cluster to large, and the others to ch.
@@ -153,7 +153,7 @@ func (c *ServerCollector) export(detail series.Detail, ch chan<- prometheus.Metr
 	}
 	series.Gauge(ch, historyUp, series.Truth(c.source.HistoryErr() == nil))
 	series.Counter(ch, historyDamaged, c.source.HistoryDamaged())
-	collectOriginal(large, detail, original)
+	collectOriginal(large, original)
 	view := c.source.View()
 	counts := view.Counts()
 	collectCounts(ch, &counts)

@@ -152,7 +152,7 @@ func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
 		var all map[string]any
 		return json.Unmarshal(body, &all) == nil && len(all) == 4
 	})
-	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(status int, body []byte) bool {
+	get(t, "http://"+lo.Addr(11).String()+":18095/metrics?detail=full", func(status int, body []byte) bool {
 		return status == 200 && strings.Contains(string(body), "netchecker_gossip_members 5")
 	})
 	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(_ int, body []byte) bool {
@@ -235,7 +235,7 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(status int, body []byte) bool {
+	get(t, "http://"+lo.Addr(11).String()+":18095/metrics?detail=full", func(status int, body []byte) bool {
 		return status == 200 && strings.Contains(string(body), "netchecker_gossip_members 6")
 	})
 	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {

@@ -74,7 +74,8 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 	fs.Var(&f.trafficBudget, "traffic-budget",
 		"`bytes` per second for regular probes, service checks and their replies, such as 50kB; at least 1000")
 	fs.UintVar(&c.PathMetricsTargets, "path-metrics-targets", c.PathMetricsTargets,
-		"export series for every path up to this many `targets`, two for each node and address family")
+		"export series of paths up to this many `targets`, two for each node and address family; "+
+			"of healthy ones only at detail=full")
 	fs.UintVar(&f.throughputLimit, "throughput-limit", 0, "maximum sending rate "+
 		"for netcheck bench in `Mbit/s`; 0 disables throughput tests")
 	fs.DurationVar(&c.Retain, "retain", c.Retain, "how long a dead agent is still probed, a `duration` such as 24h")

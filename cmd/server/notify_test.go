@@ -45,6 +45,7 @@ func TestACollectorReceivesMetricsOfAServer(t *testing.T) {
 	text := got[0].String()
 	for _, want := range []string{
 		`"netchecker-server"`, `"server1"`, `"green"`, `"netchecker_paths"`, `"netchecker_build_info"`,
+		`"netchecker_detail_info"`, `"pairs"`,
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in %.500s", want, text)

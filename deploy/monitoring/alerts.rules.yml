@@ -231,11 +231,15 @@ groups:
   - name: netchecker
     interval: 15s
     rules:
-      # Every server exports the series of every agent. Those of these servers would repeat each alert.
-      - record: netchecker:standby_server
+      # The servers whose ncagent series do not count: a second one would repeat each alert, and one that keeps
+      # restarting counts no reports.
+      - record: netchecker:ignored_server
         expr: |
-          group by (cluster, network_name, instance) (netchecker_diagnosis_timestamp_seconds{network_name=~".*"})
-          unless on (cluster, network_name, instance) netchecker:alerting_server{network_name=~".*"}
+          group by (cluster, network_name, instance) (
+              netchecker_diagnosis_timestamp_seconds{network_name=~".*", role=~"starting|restored"}
+            or
+              netchecker_diagnosis_timestamp_seconds{network_name=~".*"}
+              unless on (cluster, network_name, instance) netchecker:alerting_server{network_name=~".*"})
 
       # The nodes that are absent, or that a finding names. An outage can silence any node of the mesh, which the
       # diagnosis then reports. It does not see the original's agents, whose nodes have no netchecker_node_info.
@@ -264,7 +268,7 @@ groups:
       # A server that is cut off counts the reports that it misses, and exports them when it returns.
       - record: netchecker:server_not_scraped
         expr: |
-          netchecker:without_server{network_name=~".*"} and netchecker:without_server{network_name=~".*"} offset 2m
+          netchecker:without_server{network_name=~".*"} and netchecker:without_server{network_name=~".*"} offset 1m
           unless on (cluster, network_name) ncagent_error_count_total{network_name=~".*"}
 
       # Errors stay in the range for an hour after a repair, and so must their explanation.
@@ -272,7 +276,7 @@ groups:
       - alert: NetCheckerAgentErrors
         expr: |
           increase(ncagent_error_count_total{network_name=~".*"}[1h]) > 10 and ncagent_error_count_total{network_name=~".*"}
-          unless on (cluster, network_name, instance) netchecker:standby_server{network_name=~".*"}
+          unless on (cluster, network_name, instance) netchecker:ignored_server{network_name=~".*"}
           unless on (cluster, network_name, agent) last_over_time(netchecker:agent_explained{network_name=~".*"}[1h])
           unless on (cluster, network_name) last_over_time(netchecker:server_not_scraped{network_name=~".*"}[1h])
         for: 5m
@@ -288,7 +292,8 @@ groups:
         expr: |
           (
               increase(ncagent_report_count_total{network_name=~".*"}[5m]) < 1
-              unless on (cluster, network_name, instance) netchecker:standby_server{network_name=~".*"}
+              and ncagent_report_count_total{network_name=~".*"} offset 5m
+              unless on (cluster, network_name, instance) netchecker:ignored_server{network_name=~".*"}
               unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=~".*"}
           )
           or
@@ -322,7 +327,7 @@ groups:
         expr: |
           delta(ncagent_http_probe_tcp_connection_time_ms{network_name=~".*", url=~"https?://[^/]+/api/v1/ping"}[10m]) > 100
           and ncagent_http_probe_tcp_connection_time_ms{network_name=~".*"}
-          unless on (cluster, network_name, instance) netchecker:standby_server{network_name=~".*"}
+          unless on (cluster, network_name, instance) netchecker:ignored_server{network_name=~".*"}
           unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=~".*"}
           unless on (cluster, network_name) netchecker:delay_explained{network_name=~".*"}
         for: 5m
@@ -336,7 +341,7 @@ groups:
         expr: |
           delta(ncagent_http_probe_dns_lookup_time_ms{network_name=~".*"}[10m]) > 300
           and ncagent_http_probe_dns_lookup_time_ms{network_name=~".*"}
-          unless on (cluster, network_name, instance) netchecker:standby_server{network_name=~".*"}
+          unless on (cluster, network_name, instance) netchecker:ignored_server{network_name=~".*"}
           unless on (cluster, network_name, agent) netchecker:agent_explained{network_name=~".*"}
           unless on (cluster, network_name) netchecker:delay_explained{network_name=~".*"}
         for: 5m

@@ -19,16 +19,17 @@ up to which all pairs or paths have them.
 | Request | Series |
 |---|---|
 | '/metrics?detail=nodes' | findings, counts, nodes, zones, the latency of services, and the services that fail |
-| '/metrics?detail=pairs' (recommended) | also three for each ordered pair of nodes, and those of each bad path |
-| '/metrics', or 'detail=full' | those of every path and service in place of the pairs, and all counters of each agent |
+| '/metrics', or 'detail=pairs' | also state, loss and round trips of each ordered pair of nodes, and each bad path |
+| '/metrics?detail=full' | those of every path and service in place of the pairs, and all counters of each agent |
 
 Any other value gets status 400. The column Detail below names the levels of a metric that not all have. The server
-always adds the standard 'go_*' and 'process_*' metrics. Below 'full', agents add only 'process_cpu_seconds_total' and
-'process_resident_memory_bytes', and leave out counters of probes and traffic that are still 0.
+always has the 'ncagent_*' metrics of k8s-netchecker-server, and the standard 'go_*' and 'process_*'. Below 'full',
+agents add only 'process_cpu_seconds_total' and 'process_resident_memory_bytes', and leave out counters of probes and
+traffic that are still 0.
 
 ## Queries
 
-The ten pairs of nodes with the most loss, with 'detail=pairs'. An unknown pair has no loss;
+The ten pairs of nodes with the most loss. An unknown pair has no loss;
 'netchecker_pair_state != 1' lists it with the degraded and failing ones.
 
 '''promql
@@ -92,7 +93,6 @@ var metricLevels = []struct {
 	{regexp.MustCompile(`_(detail_info|service_agents)$`), "pairs, nodes"},
 	{regexp.MustCompile(`_path_(answers|jitter|rtt_percentile)|_gossip_`), "full"},
 	{regexp.MustCompile(`_path_`), "full, pairs"},
-	{regexp.MustCompile(`^ncagent_http_probe_(code|connect_|content|server|total)`), "full"},
 	{regexp.MustCompile(`_agent_(connections|lag|packets|probe_|probes_answered|re|rtt|traffic_budget)`), "full"},
 }
 

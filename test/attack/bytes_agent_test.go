@@ -14,7 +14,7 @@ func TestBytesIdleConnectionsToAnAgentStopNoProbe(t *testing.T) {
 	startAgents(t, "secret", s)
 	allOK(t, s)
 	probes := func(agent int) (answered, lost float64) {
-		_, page := fetch("http://" + agentAt(agent) + "/metrics")
+		_, page := fetch("http://" + agentAt(agent) + "/metrics?detail=full")
 		return series(page, `netchecker_agent_probes_answered_total{probe="tcp"}`),
 			series(page, `netchecker_agent_probes_lost_total{probe="tcp"}`)
 	}

@@ -127,7 +127,7 @@ func wantOK(t *testing.T, url string) {
 
 func wantEvictions(t *testing.T, s *bytesServer, metric string) {
 	t.Helper()
-	status, text := fetch(s.url + "/metrics")
+	status, text := fetch(s.url + "/metrics?detail=full")
 	if !regexp.MustCompile(`(?m)^` + metric + ` [1-9]`).MatchString(text) {
 		t.Errorf("/metrics: status %d, and %s is not above 0", status, metric)
 	}

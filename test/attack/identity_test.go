@@ -58,7 +58,7 @@ func TestIdentityOfAnAgentIsNotTaken(t *testing.T) {
 	m.join(liar("agent-0", "node1", mesh.Pod, 55),
 		idCertified(t, liar("agent-0", "node1", mesh.Pod, 55).Subject(), idOther, time.Hour))
 	m.staysCalm(10*time.Second, func() {})
-	page := idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(11), idProbe))
+	page := idFetch(t, fmt.Sprintf("http://%s:%d/metrics?detail=full", idAddr(11), idProbe))
 	if !strings.Contains(page, `netchecker_gossip_identities{identity="proven"} 5`) ||
 		strings.Contains(page, `netchecker_gossip_refused_total{reason="unproven"} 0`) {
 		t.Errorf("the agent's metrics do not show it:\n%s", idLines(page, "netchecker_gossip_"))
@@ -322,7 +322,7 @@ func TestIdentityByTheServersClock(t *testing.T) {
 		ok := false
 		for deadline := time.Now().Add(time.Minute); !ok &&
 			time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-			ok = strings.Contains(idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(last), idProbe)),
+			ok = strings.Contains(idFetch(t, fmt.Sprintf("http://%s:%d/metrics?detail=full", idAddr(last), idProbe)),
 				`netchecker_gossip_identities{identity="proven"} 7`)
 		}
 		if !ok {

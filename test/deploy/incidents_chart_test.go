@@ -3,7 +3,6 @@ package deploy
 import (
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
 	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
@@ -22,7 +21,7 @@ func TestIncidents_KustomizeMatchesTheScript(t *testing.T) {
 	} {
 		all := kustomized(t, root+folders[0])
 		maps.Copy(all, kustomized(t, root+folders[1]))
-		same(t, script(t, nil, []string{"MON_RULES=incidents", "PLATFORM=" + platform}).written(t), all)
+		same(t, script(t, nil, []string{"PLATFORM=" + platform}).written(t), all)
 	}
 }
 
@@ -92,13 +91,4 @@ func TestIncidents_EachReleaseAlertsForItsNetwork(t *testing.T) {
 	})
 	const name = `,network_name="storage"`
 	s.want(firing{tunnelAlert + name: 2 * minute, serverDown + name: minute})
-}
-
-func TestReleasedRuleFiles_KeepTheRecordsOfTheDashboards(t *testing.T) {
-	_, records, _ := strings.Cut(read(root+"/monitoring/dashboards.rules.yml"), "name: netchecker-dashboards")
-	for _, file := range []string{incidentsFile, rulesFile} {
-		if records == "" || !strings.HasSuffix(read(file), records) {
-			t.Errorf("the group netchecker-dashboards of %s differs", file)
-		}
-	}
 }

@@ -299,10 +299,10 @@ func TestIncidents_ReportThatNothingIsScrapedOrDiagnosed(t *testing.T) {
 
 // fallback is a fault that agents measure before and after their server goes.
 type fallback struct {
-	dead, absent                       int
-	isDNSDown, isAccepted, hasOldAgent bool
-	findings                           []diagnose.Finding
-	want                               firing
+	dead, absent          int
+	isDNSDown, isAccepted bool
+	findings              []diagnose.Finding
+	want                  firing
 }
 
 // agent returns an agent that measures the fault, and the server's series about it.
@@ -319,27 +319,20 @@ func (c *fallback) agent(s *scrapes, state series.AgentSnapshot) (agent target, 
 		accepted = fmt.Sprintf("netchecker_service_accepted{service=\"dns-vip-udp\",node=%q,network=%q} 1\n",
 			state.Self.Node, state.Self.Network)
 	}
-	state.SkipsPathSeries = !c.hasOldAgent
-	labels, text := s.agentOf(state)()
-	if c.hasOldAgent {
-		text = strings.ReplaceAll(text, "netchecker_agent_unreachable_nodes", "#")
-	}
-	return fixed(labels, text), accepted
+	return s.agentOf(state), accepted
 }
 
 func TestIncidents_FallBackOnAgents(t *testing.T) {
 	const paths, dns = `PathsFailing severity="critical"`, `DNSFailing severity="critical"`
 	mild := diagnose.Finding{Key: "m", Kind: causes.HighLatency, Severity: causes.Warning}
 	for name, c := range map[string]fallback{
-		"healthy":              {},
-		"dead node":            {dead: 1, want: firing{paths: 2 * minute}},
-		"old agents":           {dead: 1, hasOldAgent: true, want: firing{paths: 2 * minute}},
-		"DNS":                  {isDNSDown: true, want: firing{dns: 2 * minute}},
-		"dead node with DNS":   {dead: 1, isDNSDown: true, want: firing{paths: 2 * minute}},
-		"absent node":          {dead: 1, absent: 1},
-		"dead beside absent":   {dead: 2, absent: 1, want: firing{paths: 2 * minute}},
-		"accepted":             {dead: 1, isDNSDown: true, isAccepted: true},
-		"accepted, old agents": {dead: 1, isAccepted: true, hasOldAgent: true},
+		"healthy":            {},
+		"dead node":          {dead: 1, want: firing{paths: 2 * minute}},
+		"DNS":                {isDNSDown: true, want: firing{dns: 2 * minute}},
+		"dead node with DNS": {dead: 1, isDNSDown: true, want: firing{paths: 2 * minute}},
+		"absent node":        {dead: 1, absent: 1},
+		"dead beside absent": {dead: 2, absent: 1, want: firing{paths: 2 * minute}},
+		"accepted":           {dead: 1, isDNSDown: true, isAccepted: true},
 		"with its finding": {dead: 1, isDNSDown: true, findings: []diagnose.Finding{tunnel()},
 			want: firing{tunnelAlert: 8 * minute}},
 		"beside a mild finding": {dead: 1, findings: []diagnose.Finding{mild},
@@ -347,9 +340,6 @@ func TestIncidents_FallBackOnAgents(t *testing.T) {
 				`FindingOpen finding="m",kind="high_latency",severity="warning"`: 8 * minute}},
 	} {
 		atEachLevel(t, name, func(s *scrapes) {
-			if c.hasOldAgent {
-				s.detail = "full" // they ignore the parameter
-			}
 			v := s.serverWith("a", c.findings...)
 			v.excuse(c.absent)
 			var agents []target

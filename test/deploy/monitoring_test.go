@@ -12,12 +12,13 @@ import (
 // monitoringInstalls returns the objects of each install method, with monitoring on and all else at its default.
 func monitoringInstalls(t *testing.T) map[string]objects {
 	t.Helper()
-	charted, err := helmed(t, "netchecker", values{"monitoring": values{"create": true}})
+	charted, err := helmed(t, "netchecker", values{"monitoring": values{"enabled": true}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return map[string]objects{
-		"script": script(t, nil, nil).written(t), "kustomize": kustomized(t, root+"/monitoring"), "helm": charted,
+		"script": script(t, nil, nil).written(t), "helm": charted,
+		"kustomize": kustomized(t, root+"/kustomize/monitoring"),
 	}
 }
 
@@ -31,6 +32,33 @@ func TestServiceMonitor_KeepsScrapedLabels(t *testing.T) {
 			t.Errorf("%s: honorLabels is not set", method)
 		}
 	}
+}
+
+// In a rolling upgrade, programs of 2.x give the full set to a scrape without the parameter.
+func TestMonitors_AskForPairs(t *testing.T) {
+	t.Parallel()
+	installs := monitoringInstalls(t)
+	installs["kustomize, by its other name"] = kustomized(t, root+"/kustomize/monitoring-pairs")
+	for method, all := range installs {
+		server := all["ServiceMonitor monitoring/netchecker-server"].(*monitoringv1.ServiceMonitor).Spec.Endpoints[0]
+		agents := all["PodMonitor monitoring/netchecker-agent"].(*monitoringv1.PodMonitor).Spec.PodMetricsEndpoints[0]
+		got := slices.Concat(server.Params["detail"], agents.Params["detail"])
+		if !slices.Equal(got, []string{"pairs", "pairs"}) {
+			t.Errorf("%s: %q", method, got)
+		}
+	}
+}
+
+func TestMonitoringCreate_IsAnAliasOfEnabled(t *testing.T) {
+	t.Parallel()
+	const others = `
+networkPolicy: {create: true}
+notifications: {alertmanager: {urls: ["http://127.0.0.1:9093"]}}`
+	want := installed(t, valuesOf(t, "monitoring: {enabled: true}"+others))
+	got := installed(t, valuesOf(t, "monitoring: {create: true}"+others))
+	delete(want, "Secret netchecker/netchecker-keys") // it is random
+	delete(got, "Secret netchecker/netchecker-keys")
+	same(t, want, got)
 }
 
 func hasWatchdog(all objects) bool {
@@ -93,11 +121,9 @@ func checkOldestPromQL(t *testing.T, name, expr string) {
 
 func TestRules_LoadInOldestPrometheus(t *testing.T) {
 	t.Parallel()
-	for _, folder := range []string{"/monitoring", "/kustomize/monitoring"} {
-		all := kustomized(t, root+folder)
-		for _, rule := range slices.Concat(rulesOf(t, all, "netchecker"), rulesOf(t, all, "netchecker-dashboards")) {
-			checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
-		}
+	all := kustomized(t, root+"/monitoring")
+	for _, rule := range slices.Concat(rulesOf(t, all, "netchecker"), rulesOf(t, all, "netchecker-dashboards")) {
+		checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
 	}
 }
 
@@ -115,9 +141,7 @@ func rulesOf(t *testing.T, all objects, name string) (rules []monitoringv1.Rule)
 
 func TestDashboardRules_StandApartFromTheAlerts(t *testing.T) {
 	t.Parallel()
-	installs := monitoringInstalls(t)
-	installs["kustomize by incident"] = kustomized(t, root+"/kustomize/monitoring")
-	for method, all := range installs {
+	for method, all := range monitoringInstalls(t) {
 		alerts := rulesOf(t, all, "netchecker")
 		for _, rule := range rulesOf(t, all, "netchecker-dashboards") {
 			isShared := slices.ContainsFunc(alerts, func(a monitoringv1.Rule) bool {

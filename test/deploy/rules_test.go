@@ -12,7 +12,10 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const rulesFile = root + "/monitoring/netchecker.rules.yml"
+const (
+	rulesFile   = root + "/monitoring/alerts.rules.yml"
+	recordsFile = root + "/monitoring/dashboards.rules.yml"
+)
 
 func promtool(t *testing.T, folder string, args ...string) {
 	t.Helper()
@@ -24,8 +27,8 @@ func promtool(t *testing.T, folder string, args ...string) {
 }
 
 func TestPrometheusTakesTheFiles(t *testing.T) {
-	promtool(t, root+"/monitoring", "check", "rules", "--lint-fatal", "netchecker.rules.yml", "budget.rules.yml",
-		"watchdog.rules.yml", "incidents.rules.yml", "alerts.rules.yml", "dashboards.rules.yml")
+	promtool(t, root+"/monitoring", "check", "rules", "--lint-fatal", "alerts.rules.yml", "budget.rules.yml",
+		"watchdog.rules.yml", "dashboards.rules.yml")
 	promtool(t, root+"/monitoring", "check", "config", "--lint-fatal", "prometheus.yml")
 }
 
@@ -39,42 +42,43 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// TestEveryAlertIsTested: each has a case in which it fires and one in which it does not.
-func TestEveryAlertIsTested(t *testing.T) {
-	fires, silent := map[string]bool{}, map[string]bool{}
-	cases, err := filepath.Glob("testdata/*.test.yml")
-	if err != nil {
+func TestRules_AreOneSetInEveryInstall(t *testing.T) {
+	t.Parallel()
+	var want []string
+	for name := range strings.FieldsSeq(`FindingOpen ServerDown MatrixStale CoverageGap StoreFailing PathsFailing
+		DNSFailing AgentErrors ReportsMissing TCPServerDelay DNSSlow`) {
+		want = append(want, "NetChecker"+name)
+	}
+	var plain monitoringv1.PrometheusRuleSpec
+	if err := yaml.UnmarshalStrict([]byte(read(rulesFile)), &plain); err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range cases {
-		var suite struct {
-			Tests []struct {
-				AlertRuleTest []struct {
-					Alertname string `json:"alertname"`
-					ExpAlerts []any  `json:"exp_alerts"`
-				} `json:"alert_rule_test"`
-			} `json:"tests"`
-		}
-		if err := yaml.Unmarshal([]byte(read(file)), &suite); err != nil {
-			t.Fatalf("%s: %v", file, err)
-		}
-		for _, test := range suite.Tests {
-			for _, alert := range test.AlertRuleTest {
-				if len(alert.ExpAlerts) > 0 {
-					fires[alert.Alertname] = true
-				} else {
-					silent[alert.Alertname] = true
-				}
+	sets := map[string][]monitoringv1.Rule{"file": slices.Concat(plain.Groups[0].Rules, plain.Groups[1].Rules)}
+	for method, all := range monitoringInstalls(t) {
+		sets[method] = rulesOf(t, all, "netchecker")
+	}
+	for method, rules := range sets {
+		var got []string
+		for _, rule := range rules {
+			if rule.Alert != "" {
+				got = append(got, rule.Alert)
 			}
 		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", method, got, want)
+		}
 	}
-	alerts := regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(read(rulesFile), -1)
-	if len(alerts) < 10 {
-		t.Fatalf("%d alerts only", len(alerts))
+}
+
+func TestRecords_HaveAReader(t *testing.T) {
+	t.Parallel()
+	all := read(rulesFile) + read(recordsFile)
+	for _, file := range dashboardFiles(t) {
+		all += read(file)
 	}
-	for _, a := range alerts {
-		if !fires[a[1]] || !silent[a[1]] {
-			t.Errorf("%s: a case in which it fires %v, one in which it is silent %v", a[1], fires[a[1]], silent[a[1]])
+	for _, record := range regexp.MustCompile(`record: (\S+)`).FindAllStringSubmatch(all, -1) {
+		if len(regexp.MustCompile(`\b`+record[1]+`\b`).FindAllString(all, 2)) < 2 {
+			t.Errorf("no rule or panel reads %s", record[1])
 		}
 	}
 }
@@ -90,10 +94,13 @@ func TestOriginalAlerts(t *testing.T) {
 		t.Fatal("no group netchecker")
 	}
 	want := map[string]string{
-		"NetCheckerAgentErrors": "> 10", "NetCheckerReportsMissing": "absent(ncagent_report_count_total)",
+		"NetCheckerAgentErrors": "> 10", "NetCheckerReportsMissing": "< 1",
 		"NetCheckerTCPServerDelay": "> 100", "NetCheckerDNSSlow": "> 300",
 	}
 	for _, rule := range spec.Groups[i].Rules {
+		if rule.Record != "" {
+			continue
+		}
 		if part, ok := want[rule.Alert]; !ok || !strings.Contains(rule.Expr.String(), part) {
 			t.Errorf("%q: %s", rule.Alert, rule.Expr.String())
 		}
@@ -110,7 +117,7 @@ func TestOriginalAlerts(t *testing.T) {
 // TestEveryRecordIsTested: what is computed ahead for the dashboards is computed right.
 func TestEveryRecordIsTested(t *testing.T) {
 	asked := strings.Join(regexp.MustCompile(`- expr: .*`).FindAllString(read("testdata/records.test.yml"), -1), "\n")
-	records := regexp.MustCompile(`record: (\S+:\S+:\S+)`).FindAllStringSubmatch(read(rulesFile), -1)
+	records := regexp.MustCompile(`record: (\S+:\S+:\S+)`).FindAllStringSubmatch(read(recordsFile), -1)
 	if len(records) < 5 {
 		t.Fatalf("%d records only", len(records))
 	}
@@ -160,7 +167,7 @@ func unknownMetrics(t *testing.T, text string) (names int, unknown []string) {
 
 // TestMetricsOfTheRulesExist: a rule over a metric that nobody exports never fires.
 func TestMetricsOfTheRulesExist(t *testing.T) {
-	names, unknown := unknownMetrics(t, read(rulesFile)+read(incidentsFile))
+	names, unknown := unknownMetrics(t, read(rulesFile)+read(recordsFile))
 	if names < 10 || len(unknown) > 0 {
 		t.Errorf("%d metrics; nobody exports %q", names, unknown)
 	}

@@ -25,10 +25,7 @@ import (
 	"netchecker/test/support/model"
 )
 
-const (
-	incidentsFile  = root + "/monitoring/incidents.rules.yml"
-	scrapeInterval = 30 * time.Second
-)
+const scrapeInterval = 30 * time.Second
 
 // scrapes records what the real collectors export on a clock of its own, and has promtool evaluate rules on that.
 type scrapes struct {
@@ -52,10 +49,9 @@ type scrapes struct {
 
 func newScrapes(t *testing.T) *scrapes {
 	t.Parallel()
-	s := &scrapes{t: t, now: time.Unix(1_800_000_000, 0), rules: read(incidentsFile), detail: "pairs",
+	s := &scrapes{t: t, now: time.Unix(1_800_000_000, 0), rules: read(rulesFile), detail: "pairs",
 		samples: map[string]map[int]string{}, isRead: map[string]bool{}}
-	alerts, _, _ := strings.Cut(s.rules, "name: netchecker-dashboards")
-	for _, name := range regexp.MustCompile(`netchecker_\w+`).FindAllString(alerts, -1) {
+	for _, name := range regexp.MustCompile(`(netchecker|ncagent)_\w+`).FindAllString(s.rules, -1) {
 		s.isRead[name] = true
 	}
 	return s
@@ -91,8 +87,7 @@ func (s *scrapes) run(length time.Duration, targets ...target) {
 func (s *scrapes) record(labels, text string) {
 	for line := range strings.Lines(text) {
 		name := line[:max(strings.IndexAny(line, "{ "), 0)]
-		isOtherProbe := name == "netchecker_path_up" && !strings.Contains(line, `probe="udp"`)
-		if !s.isRead[name] && name != "process_start_time_seconds" || isOtherProbe {
+		if !s.isRead[name] && name != "process_start_time_seconds" {
 			continue
 		}
 		m := sampleLine.FindStringSubmatch(line)
@@ -193,6 +188,12 @@ type server struct {
 	rows       []*model.Row
 	findings   []diagnose.Finding
 	isFollower bool
+	// routes takes reports.
+	routes http.Handler
+	// oldAgents are the nodes with a reporting agent of k8s-netchecker-server.
+	oldAgents []string
+	// isSlow has the nodes whose reports say that the server and DNS take a second.
+	isSlow map[string]bool
 }
 
 func nodeName(i int) string { return fmt.Sprintf("node%04d", i) }
@@ -219,7 +220,7 @@ func (s *scrapes) start(labels string, nodes int, cfg api.Config) *server {
 	cfg.Leads = func() bool { return !v.isFollower }
 	face, err := api.New(cfg)
 	s.check(err)
-	v.handler = metrics.Handler(face, "", 30)
+	v.handler, v.routes = metrics.Handler(face, "", 30), face.Handler()
 	v.cutOff(0)
 	return v
 }
@@ -265,5 +266,6 @@ func (v *server) receiveRows() {
 // scrape is the server as a target. Its start replaces that of the test's process.
 func (v *server) scrape() (labels, text string) {
 	v.receiveRows()
+	v.receiveReports()
 	return v.labels, v.exposition(v.handler) + fmt.Sprintln("process_start_time_seconds", v.started.Unix())
 }

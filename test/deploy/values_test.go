@@ -207,8 +207,8 @@ metricRelabelings: [{action: labeldrop, regex: pod}]
 
 func TestDetail_ReachesAPrometheusThatScrapesByAnnotations(t *testing.T) {
 	for text, want := range map[string]string{
-		"monitoring: {detail: pairs}": "pairs", "monitoring: {detail: full}": "",
-		"monitoring: {detail: pairs, enabled: true}": "", // a change of the monitors restarts no server
+		"monitoring: {detail: full}": "full", "monitoring: {}": "",
+		"monitoring: {detail: nodes, enabled: true}": "", // a change of the monitors restarts no server
 	} {
 		server := workloads(t, installed(t, valuesOf(t, text)))["netchecker-server"]
 		if got := server.Annotations["prometheus.io/param_detail"]; got != want {
@@ -219,10 +219,10 @@ func TestDetail_ReachesAPrometheusThatScrapesByAnnotations(t *testing.T) {
 
 func TestDetail_IsTheSameInKustomize(t *testing.T) {
 	for level, folder := range map[string]string{
-		"pairs": root + "/kustomize/monitoring-pairs", "nodes": "testdata/detail-nodes",
+		"pairs": root + "/kustomize/monitoring", "nodes": "testdata/detail-nodes", "full": "testdata/detail-full",
 	} {
 		got := kustomized(t, folder)
-		want := script(t, nil, []string{"MON_RULES=incidents", "MON_DETAIL=" + level}).written(t)
+		want := script(t, nil, []string{"MON_DETAIL=" + level}).written(t)
 		maps.DeleteFunc(want, func(key string, _ runtime.Object) bool { return got[key] == nil })
 		same(t, want, got)
 	}

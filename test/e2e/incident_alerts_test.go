@@ -110,7 +110,7 @@ func startOnCall(t *testing.T) *onCall {
 
 // startIncidentRules evaluates the shipped rules more often, and with their own delays.
 func startIncidentRules(t *testing.T, c *cluster.Cluster, alertmanagers ...string) *prometheus {
-	rules, err := os.ReadFile("../../deploy/monitoring/incidents.rules.yml")
+	rules, err := os.ReadFile("../../deploy/monitoring/alerts.rules.yml")
 	must(t, err)
 	config := fmt.Sprintf(`global:
   scrape_interval: 5s

@@ -56,7 +56,7 @@ func TestMetrics_CountedByPrometheus(t *testing.T) {
 	p.says(t, "count(sum_over_time(up[1h]) >= 3)", 3*targets)
 	// The original series come with an agent's first report.
 	p.says(t, `count(ncagent_http_probe_connection_result{job="nodes"})`, 2*nodes)
-	p.says(t, `count({job="pairs", __name__=~"netchecker_pair_.*"})`, 3*nodes*(nodes-1))
+	p.says(t, `count({job="pairs", __name__=~"netchecker_pair_.*"})`, 4*nodes*(nodes-1))
 	counts := p.await(t, `count by (job) ({job!=""}) unless on () {job="pairs", __name__=~"netchecker_path_.*"}`,
 		func([]sample) bool { return true })
 	stored := map[string]float64{}
@@ -64,8 +64,8 @@ func TestMetrics_CountedByPrometheus(t *testing.T) {
 		stored[s.Metric["job"]] = s.Value
 	}
 	t.Logf("series of %d nodes: %v", nodes, stored)
-	if stored["nodes"] >= 300*nodes || stored["pairs"] >= 300*nodes+3*nodes*(nodes-1) || stored["full"] == 0 {
-		t.Error("want under 300 for each node, and with pairs three more for each pair")
+	if stored["nodes"] >= 300*nodes || stored["pairs"] >= 300*nodes+4*nodes*(nodes-1) || stored["full"] == 0 {
+		t.Error("want under 300 for each node, and with pairs four more for each pair")
 	}
 }
 
@@ -143,8 +143,9 @@ func TestDashboards_HaveDataAtEachDetail(t *testing.T) {
 		t.Fatal(err)
 	}
 	for detail, lacks := range map[string]string{
-		"full":  regexp.QuoteMeta(onlyWithPairs),
-		"pairs": `netchecker_path_rtt_seconds`, // a failing path has none, and the lossy ones come and go
+		"full": regexp.QuoteMeta(onlyWithPairs),
+		// A failing path has no round trip, and the lossy ones come and go. Neither pair is ok.
+		"pairs": `netchecker_path_rtt_seconds|netchecker_pair_state.* == 1$`,
 		"nodes": `netchecker_(path|pair)_`,
 	} {
 		p := at[detail]
@@ -160,6 +161,8 @@ func TestDashboards_HaveDataAtEachDetail(t *testing.T) {
 		p.says(t, "count("+services[0]+" > 0) > bool 0", 1)
 		p.says(t, "min("+services[1]+")", 8)
 		p.says(t, `netchecker_agent_unreachable_nodes{node="node3",network="pod"}`, 1)
+		p.says(t, `count(ALERTS{alertname="NetCheckerFindingOpen",alertstate="firing",node="node2",`+
+			`kind="overlay_broken"})`, 1)
 	}
 	cell := func(p *prometheus, from, to string) string {
 		return fmt.Sprintf(`(%s) and on (source, destination) {source=%q, destination=%q}`,
@@ -170,11 +173,9 @@ func TestDashboards_HaveDataAtEachDetail(t *testing.T) {
 		p.says(t, cell(p, "node3", "node1"), 1)
 		p.says(t, `netchecker_path_up{container="agent",source="node3",destination="node2",`+
 			`path="pod-to-pod",probe="udp"}`, 0)
-		p.says(t, `count(ALERTS{alertname="NetCheckerNodeOverlayFailing",alertstate="firing",node="node2"})`, 1)
 	}
 	p, inbound := at["nodes"], len(panels["overview/Nodes"].Targets)-1
 	p.says(t, "absent("+p.queries(t, panels["overview/Nodes"])[inbound]+")", 1) // rather than 0 bad paths to node2
-	p.says(t, `count(ALERTS{alertname="NetCheckerPathsNotScraped",alertstate="firing"})`, 1)
 
 	for network := range mesh.Network(mesh.Networks) {
 		c.KillAgent(4, network)

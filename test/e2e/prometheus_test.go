@@ -79,7 +79,7 @@ func scrapeAt(
 	t.Helper()
 	dir := openFolder(t)
 	targets := map[string]string{serverPort: server, agentPort: agentTargets(c)}
-	for _, file := range []string{"prometheus.yml", "netchecker.rules.yml"} {
+	for _, file := range []string{"prometheus.yml", "alerts.rules.yml", "dashboards.rules.yml"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "monitoring", file))
 		if err != nil {
 			t.Fatal(err)

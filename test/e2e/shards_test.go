@@ -92,7 +92,8 @@ func TestAgent_ExportsNoPathsAboveItsLimit(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Config{Nodes: 2}, cluster.Config{AgentArgs: []string{"-path-metrics-targets=2"}})
 	transport := &http.Transport{DialContext: c.Lab.Dialer(c.Lab.ServerPod().Namespace), DisableKeepAlives: true}
-	answer, err := (&http.Client{Transport: transport}).Get("http://" + agentAddresses(c)[0] + "/metrics")
+	client := &http.Client{Transport: transport}
+	answer, err := client.Get("http://" + agentAddresses(c)[0] + "/metrics?detail=full")
 	if err != nil {
 		t.Fatal(err)
 	}

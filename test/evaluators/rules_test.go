@@ -4,7 +4,6 @@ package evaluators
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -24,8 +23,6 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/test/support/overlap"
 )
-
-var rulesFile = flag.String("rules", monitoring+"/incidents.rules.yml", "the rules by incident, as of another release")
 
 func TestMain(m *testing.M) {
 	overlap.Allow()
@@ -152,7 +149,7 @@ func (p *program) awaitAlerts(what string, want map[string]string, lasting ...st
 func TestAlerts_OutlastARewording(t *testing.T) {
 	t.Parallel()
 	const before, after, down = "node1 fails, probably", "node1 fails, surely, since UDP is blocked", "node2 is down"
-	rules, err := filepath.Abs(*rulesFile)
+	rules, err := filepath.Abs(monitoring + "/alerts.rules.yml")
 	check(t, err)
 	for name, start := range evaluators {
 		t.Run(name, func(t *testing.T) {
@@ -196,7 +193,7 @@ func TestRules_AllFilesEvaluate(t *testing.T) {
 						return fmt.Errorf("%s has had none", r.Name)
 					}
 				}
-				if len(all) < 50 {
+				if len(all) < 38 {
 					return fmt.Errorf("only %d rules are loaded", len(all))
 				}
 				return nil

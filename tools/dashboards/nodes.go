@@ -75,8 +75,7 @@ func zonePanels() []panel {
 				"source_zone", "destination_zone")),
 		graphPanel("Round-trip time between zones", "The 99th percentile and the median over five minutes, for the 20 "+
 			"slowest pairs. Above 6 zones, * stands for all others."+needsAgents, "s", nil, roundTrips...),
-		graphPanel("Loss between zones", "The share of regular probes without an answer, for the 20 worst pairs."+
-			needsCounts, "percentunit", nil, query{"{{source_zone}} → {{destination_zone}} {{network}}",
+		graphPanel("Loss between zones", "The share of regular probes without an answer, for the 20 worst pairs.", "percentunit", nil, query{"{{source_zone}} → {{destination_zone}} {{network}}",
 			withZones(ranked("topk", 20,
 				lostShare("zone", `{source_zone=~"$zone"}`, "source_zone, destination_zone, network")),
 				"source_zone", "destination_zone")}),
@@ -106,7 +105,7 @@ func nodePanels() []panel {
 			"of both."+perPath, "source", "destination", matrix,
 			links("Show this pair", "pair", pair+"${__field.name}")).Span(24).Height(12),
 		graphPanel("Loss by node", "The share of regular probes from and to a node without an answer, for the 20 "+
-			"worst."+needsCounts, "percentunit", nil, query{"{{node}} {{network}}",
+			"worst.", "percentunit", nil, query{"{{node}} {{network}}",
 			ranked("topk", 20, onSelected("node", lostShare("node", "", "node, network")))}).Span(24),
 		nodesTable(selectedNodes).Span(15),
 		tablePanel("Bad pairs", "Pairs with degraded or failing paths from or to the selected nodes.",

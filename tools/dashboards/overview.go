@@ -104,9 +104,9 @@ func trendPanels() []panel {
 			query{"{{path}}", `path_probe:netchecker_agent_rtt_seconds:mean5m{probe="udp"}`}),
 		graphPanel("Probes lost", "The share of all probes that failed over five minutes."+needsAgents,
 			"percentunit", nil, query{"{{probe}}", "probe:netchecker_agent_probes_lost:ratio_rate5m"}),
-		graphPanel("Loss by network", "The share of regular probes between nodes that got no answer."+needsCounts,
+		graphPanel("Loss by network", "The share of regular probes between nodes that got no answer.",
 			"percentunit", nil, query{"{{network}}", lostShare("zone", "", "network")}),
-		graphPanel("Loss by service", "The share of regular probes that failed, for the 20 worst services."+needsCounts,
+		graphPanel("Loss by service", "The share of regular probes that failed, for the 20 worst services.",
 			"percentunit", nil, query{"{{service}} {{kind}} {{network}}",
 				ranked("topk", 20, lostShare("service", "", "service, kind, network"))}),
 		graphPanel("Latency of services", "The time until DNS, the API server and the other targets answer, over five "+

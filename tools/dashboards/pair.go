@@ -66,23 +66,26 @@ func lossPanel(d direction) panel {
 }
 
 func lostProbesPanel(d direction) panel {
-	return graphPanel(d.title("Probes lost"), "The share of regular probes without an answer."+needsCounts+
+	return graphPanel(d.title("Probes lost"), "The share of regular probes without an answer."+
 		perPath+" Above 100 nodes this panel is empty.", "percentunit", pathKinds,
-		query{"{{path}} {{family}}", lostShare("path", d.series("", ""), "path, family")}).NoValue(noSeries)
+		query{"{{path}} {{family}}", lostShare("path", d.series("", ""), "path, family")},
+		query{"all paths over 5 min", d.ofPair("netchecker_pair_loss_ratio")}).NoValue(noSeries)
 }
 
 func rttPanel(d direction) panel {
-	return graphPanel(d.title("Round-trip time"), "Of the UDP probes. A failing path has none."+perPath, "s", pathKinds,
+	return graphPanel(d.title("Round-trip time"), "Of the UDP probes. A failing path has none. That of the pod "+
+		"network is the slowest of its three kinds of path."+perPath, "s", pathKinds,
 		query{"{{path}} {{family}}",
 			"avg by (path, family) (" + d.series("netchecker_path_rtt_seconds", `,probe="udp"`) + ")"},
-		query{"slowest path", d.ofPair("netchecker_pair_rtt_seconds")}).NoValue(noSeries)
+		query{"{{network}} network", d.ofPair("netchecker_pair_rtt_seconds") + " by (network)"}).NoValue(noSeries)
 }
 
 func probesPanel(d direction) panel {
 	return timelinePanel(d.title("Probes"), "Whether each kind of probe is answered. If udp fails, the path is "+
 		"failing; if only mtu or tcp fails, it is degraded; icmp does not count."+perPath, upStates,
 		query{"{{path}} {{family}} {{probe}}",
-			"min by (path, family, probe) (" + d.series("netchecker_path_up", "") + ")"}).NoValue(noSeries).Height(12)
+			"min by (path, family, probe) (" + d.series("netchecker_path_up", "") + ")"},
+		query{"all paths", d.ofPair("netchecker_pair_state") + " == 1"}).NoValue(noSeries).Height(12)
 }
 
 // endPanels show what exists at every detail and size.
@@ -90,8 +93,7 @@ func endPanels() []panel {
 	const either = `{node=~"$source|$destination"}`
 	const buckets = "netchecker_zone_rtt_seconds_bucket" + either
 	return []panel{
-		graphPanel("Loss of both nodes", "The share of regular probes without an answer, from and to all other nodes."+
-			needsCounts, "percentunit", nil, query{"{{node}} {{network}}", lostShare("node", either, "node, network")}),
+		graphPanel("Loss of both nodes", "The share of regular probes without an answer, from and to all other nodes.", "percentunit", nil, query{"{{node}} {{network}}", lostShare("node", either, "node, network")}),
 		graphPanel("Round-trip time of both nodes", "The 99th percentile and the median to all other nodes."+
 			needsAgents, "s", nil, quantiles("{{node}} {{network}}",
 			"sum by (node, network, le) (rate("+buckets+"[$__rate_interval]))")...),

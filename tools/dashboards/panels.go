@@ -16,10 +16,9 @@ import (
 // Sentences for the descriptions of panels that can be empty for a reason other than health.
 const (
 	needsAgents = " Needs the agents' metrics."
-	needsCounts = " Agents before 2.2.0 count none."
-	perPath     = " Above 100 nodes, only degraded and failing paths have series: a missing one is ok or unknown. " +
-		"With detail=full the server's limit is 30 nodes. With detail=pairs the other paths are summed up by pair, " +
-		"and with detail=nodes there are none."
+	perPath     = " Degraded and failing paths have series, and up to 100 nodes all paths are summed up by pair. " +
+		"A missing one is ok or unknown. With detail=full every path has series up to 30 nodes, and with " +
+		"detail=nodes none has."
 )
 
 // noSeries stands in an empty panel of pairs or paths.

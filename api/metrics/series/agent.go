@@ -267,7 +267,7 @@ func collectPaths(to *Sink, s *AgentSnapshot) {
 	}
 }
 
-// collectFailingPaths makes what the classic rules read while no server is scraped. The server has the other details.
+// collectFailingPaths names the failing paths also while no server is scraped. The server has the other details.
 func collectFailingPaths(to *Sink, s *AgentSnapshot) {
 	for i := range s.Paths {
 		p := &s.Paths[i]

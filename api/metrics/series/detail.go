@@ -13,12 +13,13 @@ import (
 type Detail uint8
 
 const (
-	// Full has series for every path of a small mesh, and all counters of each agent.
-	Full Detail = iota
-	// Pairs adds three series for each pair of nodes of a small mesh to Nodes, and those of the paths that are not ok.
-	Pairs
+	// Pairs is the default. It adds to Nodes four series for each pair of nodes of a small mesh, and those of the paths
+	// that are not ok.
+	Pairs Detail = iota
 	// Nodes has no series for pairs or paths.
 	Nodes
+	// Full has series for every path of a small mesh, and all counters of each agent.
+	Full
 )
 
 var detailNames = [...]string{Full: "full", Pairs: "pairs", Nodes: "nodes"}
@@ -26,7 +27,7 @@ var detailNames = [...]string{Full: "full", Pairs: "pairs", Nodes: "nodes"}
 // String returns the value of the parameter.
 func (d Detail) String() string { return detailNames[d] }
 
-// detailOf reads a query. It ignores all other parameters, as releases without levels do.
+// detailOf reads a query. It ignores all other parameters, as k8s-netchecker-server does.
 func detailOf(query string) (Detail, error) {
 	var values []string
 	for pair := range strings.SplitSeq(query, "&") {
@@ -35,7 +36,7 @@ func detailOf(query string) (Detail, error) {
 		}
 	}
 	if len(values) == 0 {
-		return Full, nil
+		return Pairs, nil
 	}
 	text := strings.Join(slices.Compact(values), ",")
 	if plain, err := url.QueryUnescape(text); err == nil {
@@ -43,7 +44,7 @@ func detailOf(query string) (Detail, error) {
 	}
 	at := slices.Index(detailNames[:], strings.ToLower(text))
 	if at < 0 {
-		return Full, fmt.Errorf("detail %q: want full, pairs or nodes", excerpt.Of(text, 64))
+		return Pairs, fmt.Errorf("detail %q: want full, pairs or nodes", excerpt.Of(text, 64))
 	}
 	return Detail(at), nil
 }

@@ -1,5 +1,5 @@
-# The four alerts of the original: each fires for one agent, for no metrics at all, and else is silent.
-rule_files: [../../../deploy/monitoring/netchecker.rules.yml]
+# Thresholds, labels and texts of the four alerts of the original. original_test.go has what silences them.
+rule_files: [../../../deploy/monitoring/alerts.rules.yml]
 evaluation_interval: 15s
 tests:
   - name: all is well
@@ -78,23 +78,3 @@ tests:
             exp_annotations:
               summary: DNS lookup time is too high
               description: 'DNS lookup time on Netchecker Agent node1-private_network (s:8081) has increased by 400 ms within the last 10 minutes'
-
-  - name: no server to scrape
-    interval: 1m
-    input_series: []
-    alert_rule_test:
-      - {eval_time: 4m, alertname: NetCheckerReportsMissing, exp_alerts: []}
-      - eval_time: 6m
-        alertname: NetCheckerAgentErrors
-        exp_alerts:
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: A high number of errors in Netchecker is happening
-              description: No server exports the errors of any agent
-      - eval_time: 6m
-        alertname: NetCheckerReportsMissing
-        exp_alerts:
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: The number of agent reports is lower than expected
-              description: No server exports the reports of any agent

@@ -1,5 +1,5 @@
 # What is computed ahead for the dashboards, seen by two servers, of which s2 has just started.
-rule_files: [../../../deploy/monitoring/netchecker.rules.yml]
+rule_files: [../../../deploy/monitoring/dashboards.rules.yml]
 evaluation_interval: 30s
 tests:
   - name: three nodes in two zones, a bad pair between them and a silent node
@@ -17,16 +17,12 @@ tests:
       - {series: 'netchecker_path_state{source="node2",destination="node3",path="host-to-host",family="ipv4",instance="s1:8081"}', values: '1x20'}
       - {series: 'netchecker_path_state{source="node3",destination="node1",path="pod-to-pod",family="ipv4",instance="s1:8081"}', values: '0x20'}
       - {series: 'netchecker_path_state{source="node3",destination="node1",path="host-to-host",family="ipv4",instance="s1:8081"}', values: '1x20'} # unknown counts more than ok
-      - {series: 'netchecker_path_rtt_seconds{source="node1",destination="node3",path="host-to-host",family="ipv4",probe="udp",instance="s1:8081"}', values: '0.001x20'}
-      - {series: 'netchecker_path_rtt_seconds{source="node1",destination="node3",path="host-to-host",family="ipv4",probe="udp",instance="node1:8095"}', values: '0.003x20'}
-      - {series: 'netchecker_path_rtt_seconds{source="node2",destination="node3",path="host-to-host",family="ipv4",probe="udp",instance="s1:8081"}', values: '0.004x20'}
-      - {series: 'netchecker_path_rtt_seconds{source="node2",destination="node3",path="host-to-host",family="ipv4",probe="tcp",instance="s1:8081"}', values: '9x20'}
-      - {series: 'netchecker_agent_rtt_seconds_sum{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+0.3x20'}
-      - {series: 'netchecker_agent_rtt_seconds_count{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+100x20'}
+      - {series: 'netchecker_agent_round_trip_seconds_total{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+0.3x20'}
+      - {series: 'netchecker_agent_round_trips_total{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+100x20'}
       - {series: 'netchecker_agent_round_trip_seconds_total{path="host-to-host",probe="udp",instance="node3:8095"}', values: '0+0.2x20'}
       - {series: 'netchecker_agent_round_trips_total{path="host-to-host",probe="udp",instance="node3:8095"}', values: '0+100x20'}
-      - {series: 'netchecker_agent_rtt_seconds_sum{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+0.9x20'}
-      - {series: 'netchecker_agent_rtt_seconds_count{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+300x20'}
+      - {series: 'netchecker_agent_round_trip_seconds_total{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+0.9x20'}
+      - {series: 'netchecker_agent_round_trips_total{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+300x20'}
       - {series: 'netchecker_agent_probes_sent_total{probe="udp",instance="node1:8095"}', values: '0+300x20'}
       - {series: 'netchecker_agent_probes_lost_total{probe="udp",instance="node1:8095"}', values: '0+30x20'}
       - {series: 'netchecker_agent_probes_sent_total{probe="udp",instance="node2:8095"}', values: '0+300x20'}
@@ -51,10 +47,6 @@ tests:
           - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="a",destination_zone="a"}', value: 1}
           - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="a",destination_zone="b"}', value: 3}
           - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="b",destination_zone="a"}', value: 0}
-      - expr: 'source_zone_destination_zone_path:netchecker_path_rtt_seconds:median'
-        eval_time: 10m
-        exp_samples:
-          - {labels: 'source_zone_destination_zone_path:netchecker_path_rtt_seconds:median{source_zone="a",destination_zone="b",path="host-to-host"}', value: 0.003}
       - expr: 'round(path_probe:netchecker_agent_rtt_seconds:mean5m * 1e6)'
         eval_time: 10m
         exp_samples:

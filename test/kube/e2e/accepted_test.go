@@ -49,7 +49,8 @@ func TestAClusterWithASeparatedNode(t *testing.T) {
 	s.prints("check", 2, "failing: ")
 	await(t, "an alert", func() error {
 		alerts, err := s.alerts.firing(t.Context())
-		if !slices.Contains(alerts, "NetCheckerAgentsMissing network=host") {
+		isOfFinding := func(alert string) bool { return strings.HasPrefix(alert, "NetCheckerFindingOpen") }
+		if !slices.ContainsFunc(alerts, isOfFinding) {
 			return fmt.Errorf("firing: %q, %v", alerts, err)
 		}
 		return nil

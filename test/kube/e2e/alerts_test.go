@@ -31,12 +31,10 @@ func everyAlertFires(t *testing.T, w *world) {
 		begin, heal func(*testing.T, *world, *cluster.Node)
 		alerts      []string
 	}{
-		{"DNSIsGone", scaleDNS(0), scaleDNS(1), []string{"NetCheckerServiceFailing"}},
-		{"ANodeIsDead", kill, boot, []string{"NetCheckerAgentsMissing", "NetCheckerPairFailing"}},
+		{"DNSIsGone", scaleDNS(0), scaleDNS(1), []string{"NetCheckerFindingOpen"}},
+		{"ANodeIsDead", kill, boot, []string{"NetCheckerFindingOpen"}},
 		{"ReportsCannotBeKept", mayWriteReports(false), mayWriteReports(true), []string{"NetCheckerStoreFailing"}},
-		{"TheServerIsGone", scaleServer(0), scaleServer(1), []string{
-			"NetCheckerMatrixStale", "NetCheckerAgentErrors", "NetCheckerReportsMissing", "NetCheckerTCPServerDelay",
-			"NetCheckerDNSSlow"}},
+		{"TheServerIsGone", scaleServer(0), scaleServer(1), []string{"NetCheckerServerDown"}},
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			victim := w.victim(t)

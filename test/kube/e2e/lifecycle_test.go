@@ -117,8 +117,8 @@ func (l living) resetServing(t *testing.T) {
 
 const (
 	firingAlerts = `ALERTS{alertstate="firing"}`
-	// upcomingAlerts leaves out those that are pending for a while in any new cluster or for any new agent.
-	upcomingAlerts = `ALERTS{alertname!~"NetChecker(CoverageLimited|ReportsMissing|TCPServerDelay|DNSSlow)"}`
+	// upcomingAlerts leaves out those that one late or slow report makes pending.
+	upcomingAlerts = `ALERTS{alertname!~"NetChecker(ReportsMissing|TCPServerDelay|DNSSlow)"}`
 )
 
 func seenSince(selector string, began time.Time) string {

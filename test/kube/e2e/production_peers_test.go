@@ -110,7 +110,7 @@ spec:
 // and the Secret and the rules of the installation.
 func (p *production) prometheusInPod(t *testing.T) *prometheus {
 	config := strings.NewReplacer(
-		"- netchecker.rules.yml", "- '*.rules.yml'",
+		"- alerts.rules.yml\n  - dashboards.rules.yml", "- '*.rules.yml'",
 		"- job_name: netchecker-server\n", `- job_name: netchecker-server
     scheme: https
     tls_config: {ca_file: ca.crt, server_name: netchecker-service}

@@ -25,7 +25,7 @@ type prometheus struct {
 }
 
 // files are what an operator takes from deploy/monitoring for a Prometheus without operator.
-var files = []string{"prometheus.yml", "netchecker.rules.yml"}
+var files = []string{"prometheus.yml", "alerts.rules.yml", "dashboards.rules.yml"}
 
 // prometheus starts it on the server's node with the shipped files, after change (nil: as they are).
 func (w *world) prometheus(t *testing.T, name string, change func(text string) string) *prometheus {
@@ -145,7 +145,7 @@ func (p *prometheus) firing(ctx context.Context) ([]string, error) {
 		}
 		var text strings.Builder
 		text.WriteString(a.Labels["alertname"])
-		for _, label := range []string{"source", "destination", "network", "node", "kind"} {
+		for _, label := range []string{"network", "node", "kind"} {
 			if value := a.Labels[label]; value != "" {
 				text.WriteString(" " + label + "=" + value)
 			}
@@ -188,31 +188,18 @@ func prometheusFires(t *testing.T, w *world) {
 			mend(t, w, victim)
 		}
 	}()
-	var want []string
-	for _, n := range w.Nodes {
-		if n != victim {
-			want = append(want,
-				fmt.Sprintf("NetCheckerPairFailing source=%s destination=%s network=pod", n.Name, victim.Name),
-				fmt.Sprintf("NetCheckerPairFailing source=%s destination=%s network=pod", victim.Name, n.Name))
-		}
-	}
-	want = append(want, "NetCheckerNodeOverlayFailing network=pod node="+victim.Name)
 	took := await(t, "alerts", func() error {
 		alerts, err := p.firing(t.Context())
 		if err != nil {
 			return err
 		}
-		// Findings have names of their own.
-		alerts = slices.DeleteFunc(alerts, func(a string) bool {
-			return strings.HasPrefix(a, "NetCheckerFindingOpen") && strings.Contains(a, "node="+victim.Name)
-		})
-		slices.Sort(want)
-		if !slices.Equal(alerts, want) {
-			return fmt.Errorf("firing %q, want %q", alerts, want)
+		isOnlyFinding := len(alerts) == 1 && strings.HasPrefix(alerts[0], "NetCheckerFindingOpen")
+		if !isOnlyFinding || !strings.Contains(alerts[0], "node="+victim.Name) {
+			return fmt.Errorf("firing %q, want only the finding of %s", alerts, victim.Name)
 		}
 		return nil
 	})
-	t.Logf("the pairs' and the overlay's alerts fire after %.1f s", took.Seconds())
+	t.Logf("the finding's alert fires after %.1f s", took.Seconds())
 	mend(t, w, victim)
 	healed = true
 	w.awaitAllOK(t)

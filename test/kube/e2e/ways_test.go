@@ -106,11 +106,11 @@ func helm(t *testing.T, w *world) {
 	t.Chdir(t.TempDir())
 	run, chart := func(args ...string) { w.helm(t, args...) }, "oci://"+registry+"/netchecker"
 	run("install", "netchecker", chart, "--plain-http", "--create-namespace",
-		"--set=monitoring.create=true", "--wait", "--timeout=5m")
+		"--set=monitoring.enabled=true", "--wait", "--timeout=5m")
 	t.Logf("all paths ok %.1f s after helm", w.awaitAllOK(t).Seconds())
 	run("test", "netchecker", "--logs")
 	keys := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
-	run("upgrade", "netchecker", chart, "--plain-http", "--set=monitoring.create=true", "--wait", "--timeout=5m")
+	run("upgrade", "netchecker", chart, "--plain-http", "--set=monitoring.enabled=true", "--wait", "--timeout=5m")
 	after := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
 	if after != keys {
 		t.Error("an upgrade makes other keys")

@@ -29,7 +29,7 @@ func (c *Cluster) GossipMembers(ctx context.Context, i int, network mesh.Network
 // Metrics returns the metrics without labels of the agent of a network on node i.
 func (c *Cluster) Metrics(ctx context.Context, i int, network mesh.Network) (map[string]float64, error) {
 	at := c.Agent(i, network).Endpoint
-	url := fmt.Sprintf("http://%s/metrics", net.JoinHostPort(at.Addr.String(), "8095"))
+	url := fmt.Sprintf("http://%s/metrics?detail=full", net.JoinHostPort(at.Addr.String(), "8095"))
 	return metrics(ctx, clientIn(c.Lab, at.Namespace), url)
 }
 

@@ -1,0 +1,2 @@
+resources: [../../../../deploy/kustomize/monitoring]
+components: [../../../../deploy/kustomize/detail-full]
