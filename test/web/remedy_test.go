@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"regexp"
 	"testing"
@@ -61,7 +60,7 @@ func TestPage_LinksToTheHelpBehindAPrefix(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	front := httptest.NewServer(http.StripPrefix("/net", httputil.NewSingleHostReverseProxy(server)))
+	front := httptest.NewServer(http.StripPrefix("/net", portForward(server)))
 	t.Cleanup(front.Close)
 	p := open(t, front.URL+"/net/", desk)
 	p.run(click(".finding .say"), click(".more a"), chromedp.WaitVisible("#overlay_broken", chromedp.ByQuery))

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"strconv"
 	"testing"
@@ -21,7 +20,7 @@ func between(t *testing.T, server string, change func(path string, body []byte) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy := httputil.NewSingleHostReverseProxy(to)
+	proxy := portForward(to)
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if change == nil || r.Header.Get("Content-Type") != "application/json" {
 			return nil
