@@ -32,7 +32,7 @@ func (l AlertLinks) HelpOf(f *diagnose.Finding) string {
 
 // Brief fits a text about a finding into MaxAlertText, and ends it with where to find the steps of the remedy.
 func (l AlertLinks) Brief(text string, f *diagnose.Finding) string {
-	if len(f.Remedy) == 0 || f.ClosedAt != nil {
+	if len(f.Remedy) == 0 && !f.IsBrief || f.ClosedAt != nil {
 		return excerpt.Of(text, MaxAlertText)
 	}
 	pointer := " " + remedy.AllSteps
@@ -40,7 +40,7 @@ func (l AlertLinks) Brief(text string, f *diagnose.Finding) string {
 	if page := l.PageOf(f); page != "" && len(page) < MaxAlertText/2 {
 		pointer = " All steps: " + page
 	}
-	return excerpt.Of(text, MaxAlertText-len(pointer)) + pointer
+	return strings.TrimSpace(excerpt.Of(text, MaxAlertText-len(pointer)) + pointer)
 }
 
 func (l AlertLinks) link(rest string) string {

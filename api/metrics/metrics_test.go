@@ -180,7 +180,9 @@ func path(between string) (s [probe.Kinds]probe.Status) {
 // atFull collects at detail=full.
 type atFull struct{ *ServerCollector }
 
-func (c atFull) Collect(ch chan<- prometheus.Metric) { c.export(series.Full, ch, series.Channel(ch)) }
+func (c atFull) Collect(ch chan<- prometheus.Metric) {
+	c.export(series.Full, ch, series.Channel(ch), c.source.Findings)
+}
 
 func fullCollector(s Source, version string, pairNodes int) prometheus.Collector {
 	return atFull{NewServerCollector(s, version, pairNodes)}

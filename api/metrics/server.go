@@ -131,11 +131,13 @@ func (c *ServerCollector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector, at the default level.
 func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) {
-	c.export(series.Pairs, ch, series.Channel(ch))
+	c.export(series.Pairs, ch, series.Channel(ch), c.source.Findings)
 }
 
 // export sends the families that grow with the cluster to large, and the others to ch.
-func (c *ServerCollector) export(detail series.Detail, ch chan<- prometheus.Metric, large *series.Sink) {
+func (c *ServerCollector) export(
+	detail series.Detail, ch chan<- prometheus.Metric, large *series.Sink, findings func() []diagnose.Finding,
+) {
 	series.CollectBuild(ch, c.version)
 	if detail != series.Full {
 		series.Gauge(ch, detailInfo, 1, detail.String())
@@ -167,7 +169,7 @@ func (c *ServerCollector) export(detail series.Detail, ch chan<- prometheus.Metr
 	c.collectPaths(large, detail, view, countNodes(known))
 	collectAcceptedServices(large, view, c.source.AbsentServices(view), common)
 	alerting := c.source.Alerting() // first, since a new leader restores its findings before it has that role
-	open := c.source.Findings()
+	open := findings()
 	collectVerdict(ch, c.source.Judge(context.Background(), view, open).State)
 	collectFindings(ch, open)
 	collectIncidents(ch, alerting, open)

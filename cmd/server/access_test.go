@@ -84,7 +84,7 @@ func TestRun_ShowsEvidenceOnlyWithThePassword(t *testing.T) {
 	})
 	for _, path := range []string{
 		"/api/v1/findings", "/api/v1/findings?since=1h", "/api/v1/findings/f00d", "/api/v1/matrix?detail=full",
-		"/api/v1/overview", "/api/v1/events", "/api/v1/history",
+		"/api/v1/overview", "/api/v1/events", "/api/v1/history", "/metrics", "/metrics?detail=full",
 	} {
 		if _, body := r.askRemotely(http.MethodGet, path, password); !strings.Contains(body, "PRIVATE") {
 			t.Errorf("%s withholds from a client with the password: %s", path, body)
@@ -96,7 +96,7 @@ func TestRun_ShowsEvidenceOnlyWithThePassword(t *testing.T) {
 	for _, path := range []string{
 		"/api/v1/findings", "/api/v1/findings?since=1h", "/api/v1/findings/f00d", "/api/v1/matrix",
 		"/api/v1/matrix?detail=full", "/api/v1/matrix?format=text", "/api/v1/matrix?format=text&detail=full",
-		"/api/v1/overview", "/api/v1/events", "/api/v1/history",
+		"/api/v1/overview", "/api/v1/events", "/api/v1/history", "/metrics", "/metrics?detail=full",
 	} {
 		for _, wrong := range []string{"", password[1:]} {
 			status, body := r.askRemotely(http.MethodGet, path, wrong)
