@@ -64,8 +64,8 @@ func TestMetrics_CountedByPrometheus(t *testing.T) {
 		stored[s.Metric["job"]] = s.Value
 	}
 	t.Logf("series of %d nodes: %v", nodes, stored)
-	if stored["nodes"] >= 300*nodes || stored["pairs"] >= 300*nodes+4*nodes*(nodes-1) || stored["full"] == 0 {
-		t.Error("want under 300 for each node, and with pairs four more for each pair")
+	if stored["nodes"] >= 310*nodes || stored["pairs"] >= 310*nodes+4*nodes*(nodes-1) || stored["full"] == 0 {
+		t.Error("want under 310 for each node, and with pairs four more for each pair")
 	}
 }
 

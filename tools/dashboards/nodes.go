@@ -75,10 +75,11 @@ func zonePanels() []panel {
 				"source_zone", "destination_zone")),
 		graphPanel("Round-trip time between zones", "The 99th percentile and the median over five minutes, for the 20 "+
 			"slowest pairs. Above 6 zones, * stands for all others."+needsAgents, "s", nil, roundTrips...),
-		graphPanel("Loss between zones", "The share of regular probes without an answer, for the 20 worst pairs.", "percentunit", nil, query{"{{source_zone}} → {{destination_zone}} {{network}}",
-			withZones(ranked("topk", 20,
-				lostShare("zone", `{source_zone=~"$zone"}`, "source_zone, destination_zone, network")),
-				"source_zone", "destination_zone")}),
+		graphPanel("Loss between zones", "The share of regular probes without an answer, for the 20 worst pairs.",
+			"percentunit", nil, query{"{{source_zone}} → {{destination_zone}} {{network}}",
+				withZones(ranked("topk", 20,
+					lostShare("zone", `{source_zone=~"$zone"}`, "source_zone, destination_zone, network")),
+					"source_zone", "destination_zone")}),
 	}
 }
 

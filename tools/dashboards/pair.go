@@ -93,7 +93,8 @@ func endPanels() []panel {
 	const either = `{node=~"$source|$destination"}`
 	const buckets = "netchecker_zone_rtt_seconds_bucket" + either
 	return []panel{
-		graphPanel("Loss of both nodes", "The share of regular probes without an answer, from and to all other nodes.", "percentunit", nil, query{"{{node}} {{network}}", lostShare("node", either, "node, network")}),
+		graphPanel("Loss of both nodes", "The share of regular probes without an answer, from and to all other nodes.",
+			"percentunit", nil, query{"{{node}} {{network}}", lostShare("node", either, "node, network")}),
 		graphPanel("Round-trip time of both nodes", "The 99th percentile and the median to all other nodes."+
 			needsAgents, "s", nil, quantiles("{{node}} {{network}}",
 			"sum by (node, network, le) (rate("+buckets+"[$__rate_interval]))")...),
