@@ -56,9 +56,9 @@ func (s *Server) withoutExcused(all *attendance, view *mesh.View) *attendance {
 		isMissing[name] = true
 	}
 	if len(isMissing) == 0 {
-		return all
+		return new(*all)
 	}
-	a := &attendance{at: all.at, pods: slices.Clone(all.pods)}
+	a := &attendance{at: all.at, pods: slices.Clone(all.pods), unprobed: all.unprobed}
 	isExcused, common := map[string]bool{}, commonInterval(all.records)
 	for i, pod := range a.pods {
 		if !isMissing[pod.Name] {

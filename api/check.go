@@ -47,49 +47,81 @@ func (a *attendance) starting() (n int) {
 	return n
 }
 
-// connectivityCheck serves GET /api/v1/connectivity_check: 200 when every expected agent reported
-// within two of its intervals, 400 with those that did not, 500 when nobody can know. With
-// ?matrix=true it follows the verdict: 200 for ok, 500 for unknown, and otherwise 400.
+// connectivityCheck serves GET /api/v1/connectivity_check: 400 for missing reports or a verdict that is a fault, 500
+// while a fault could go unnoticed, and otherwise 200. With ?matrix=true, only the verdict decides.
 func (s *Server) connectivityCheck(c echo.Context) error {
-	matrix, err := wantsMatrix(c)
+	followsVerdict, err := wantsMatrix(c)
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	s.sayStore(c)
 	view := s.sharedView()
 	a, err := s.attendance(c.Request().Context(), view)
+	in := s.inputWithReports(view, s.Findings(), a, err)
+	v := verdict.Judge(in)
+	if err != nil && v.IsFault() {
+		return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: faultMessage(v)})
+	}
 	if err != nil {
 		return cannotKnow(c, err)
 	}
-	if matrix {
+	if followsVerdict {
 		a = a.judged
 	}
-	if len(a.absent)+len(a.outdated) > 0 {
-		return answerCheck(c, http.StatusBadRequest, CheckAnswer{
-			Message:  failsBecause + "there are absent or outdated pods; look up the payload",
-			Absent:   a.absent,
-			Outdated: a.outdated,
-		})
+	if answer, fails := a.failure(v); fails {
+		return answerCheck(c, http.StatusBadRequest, answer)
 	}
-	doubt := s.doubt(a)
-	if matrix {
-		in := s.verdictInput(c.Request().Context(), view, s.Findings())
-		v := verdict.Judge(in)
-		if v.IsFault() {
-			return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: failsBecause + checkText(v, &in)})
-		}
-		if v.State == probe.Unknown && doubt == nil {
-			doubt = notYet(askAgain, "%s", checkText(v, &in))
-		}
-	}
-	if doubt != nil {
+	if doubt := s.doubt(a); doubt != nil {
 		return cannotKnow(c, doubt)
+	}
+	if v.State == probe.Unknown && (followsVerdict || s.isBlind(a, in)) {
+		return cannotKnow(c, notYet(askAgain, "%s; look up /api/v1/matrix", v.Summary))
 	}
 	if starting := a.starting(); starting > 0 {
 		c.Response().Header().Set(startingHeader, strconv.Itoa(starting))
 	}
 	message := fmt.Sprintf("All %d pods successfully reported back to the server", len(a.records))
 	return answerCheck(c, http.StatusOK, CheckAnswer{Message: message})
+}
+
+// failure returns the answer of a check that fails. Missing reports keep the message of the original server.
+func (a *attendance) failure(v verdict.Verdict) (answer CheckAnswer, fails bool) {
+	isMissing := len(a.absent)+len(a.outdated) > 0
+	if isMissing || len(a.unreachable) > 0 {
+		answer.Message = failsBecause + "there are absent or outdated pods; look up the payload"
+		answer.Absent = a.absent
+		answer.Outdated = append(slices.Clone(a.outdated), a.unreachable...)
+		slices.Sort(answer.Outdated)
+	}
+	if !isMissing && v.IsFault() {
+		answer.Message = faultMessage(v)
+	}
+	return answer, answer.Message != ""
+}
+
+// faultMessage has only the headline, because anybody may read it.
+func faultMessage(v verdict.Verdict) string {
+	return failsBecause + v.Line() + "; look up /api/v1/matrix"
+}
+
+// isBlind reports whether current reports are no sign of a working network. Those of the original agents are, since
+// nothing relays them. Ours arrive despite a fault, so their paths and the diagnosis must show it.
+func (s *Server) isBlind(a *attendance, in verdict.Input) bool {
+	probing := 0
+	for _, r := range a.records {
+		if r.Network != "" {
+			probing++
+		}
+	}
+	if probing < 2 { // there is no path
+		return false
+	}
+	if in.DiagnosisErr != nil || in.Paths[probe.OK] == 0 {
+		return true
+	}
+	// Reports from before the start may be current for two intervals. A gap of the coverage is no sign of a fault.
+	in.Coverage = nil
+	return a.at.Sub(s.started) <= 2*commonInterval(a.records) && verdict.Judge(in).State == probe.Unknown
 }
 
 // wantsMatrix reads the parameter matrix, which is true without a value. The original server ignored all parameters, so
@@ -132,22 +164,6 @@ func answerCheck(c echo.Context, status int, answer CheckAnswer) error {
 	return c.JSONBlob(status, body)
 }
 
-// checkText words a verdict that is not ok. Scripts search for these messages.
-func checkText(v verdict.Verdict, in *verdict.Input) string {
-	for _, state := range []probe.State{probe.Failing, probe.Degraded} {
-		if n := in.Paths[state]; n > 0 {
-			return fmt.Sprintf("%d paths are %s; look up /api/v1/matrix", n, state)
-		}
-	}
-	switch v.Reason {
-	case verdict.ByFinding:
-		return "a finding is open: " + v.Summary + "; look up /api/v1/findings"
-	case verdict.ByPaths:
-		return v.Summary + "; look up /api/v1/matrix"
-	}
-	return v.Summary
-}
-
 // cannotKnow answers a check without a result, and says when to ask again if waiting helps.
 func cannotKnow(c echo.Context, err error) error {
 	if early, ok := errors.AsType[notYetError](err); ok {
@@ -182,6 +198,9 @@ func (s *Server) Sweep(ctx context.Context) error {
 	}
 	records, err := s.cfg.Store.All(ctx)
 	if err != nil {
+		return fmt.Errorf("sweep: %w", err)
+	}
+	if err := s.followRelayed(ctx, records); err != nil {
 		return fmt.Errorf("sweep: %w", err)
 	}
 	var gone []string

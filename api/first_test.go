@@ -109,8 +109,11 @@ func TestMatrixTrueJudgesPathsAndFindings(t *testing.T) {
 	fails := func(want string) {
 		t.Helper()
 		status, body := f.get(check)
+		if plainStatus, plain := f.get("/api/v1/connectivity_check"); plainStatus != status || plain != body {
+			t.Errorf("without matrix=true: %d %s", plainStatus, plain)
+		}
 		if want := `{"Message":"Connectivity check fails. Reason: ` + want +
-			`","Absent":null,"Outdated":null}`; status != 400 || body != want {
+			`; look up /api/v1/matrix","Absent":null,"Outdated":null}`; status != 400 || body != want {
 			t.Errorf("%d %s, want 400 %s", status, body, want)
 		}
 	}
@@ -133,17 +136,17 @@ func TestMatrixTrueJudgesPathsAndFindings(t *testing.T) {
 		s[probe.MTU] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200}
 		return s
 	})
-	fails("3 paths are degraded; look up /api/v1/matrix")
+	fails("3 of 12 paths are degraded")
 	said(func(to mesh.Key) [probe.Kinds]probe.Status {
 		if to.Node == "node2" {
 			return lost(time.Second)
 		}
 		return good()
 	})
-	fails("2 paths are failing; look up /api/v1/matrix")
+	fails("2 of 12 paths are failing")
 	said(nil)
-	open = []diagnose.Finding{{Severity: causes.Warning, Summary: "DNS fails on node1"}}
-	fails("a finding is open: DNS fails on node1; look up /api/v1/findings")
+	open = []diagnose.Finding{{Severity: causes.Warning, Summary: "DNS fails on node1. Its rp_filter is 1."}}
+	fails("DNS fails on node1")
 	open = []diagnose.Finding{{Severity: causes.Info, Summary: "no ICMP"}}
 	if status, body := f.get(check); status != 200 {
 		t.Errorf("an info is no failure: %d %s", status, body)
@@ -163,12 +166,8 @@ func TestAFailureIsNoDoubt(t *testing.T) {
 			string(c.encode(c.row(a, func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }),
 				true)))
 	}
-	status, body := f.get("/api/v1/connectivity_check?matrix=true")
-	if mustContain(t, body, "Reason: 2 paths are failing"); status != 400 {
-		t.Errorf("%d", status)
-	}
-	status, body = f.get("/api/v1/connectivity_check")
-	wantError(t, status, body, 500, "2 of 2 agents have not reported since")
+	f.wantAnswer(t, "connectivity_check?matrix=true", 400, "Reason: 2 of 2 paths are failing")
+	f.wantAnswer(t, "connectivity_check", 400, "Reason: 2 of 2 paths are failing")
 }
 
 func TestTextMatrix_VerdictIncludesFindings(t *testing.T) {

@@ -32,14 +32,21 @@ type attendance struct {
 	pods             []ExpectedPod
 	absent, outdated []string
 	unsure           unsure
-	// judged is the attendance for the verdict, which excuses expected absences.
+	// unprobed have a stored report from before the server's start, and no path in the matrix.
+	unprobed []string
+	// relayedSince says since when an agent has reported only through peers. From an interval on, it is unreachable.
+	relayedSince map[string]time.Time
+	unreachable  []string
+	// judged is the attendance for the verdict. It excuses expected absences, and leaves stuck pods and unreachable
+	// agents to the diagnosis.
 	judged *attendance
 }
 
 // attendance looks at all agents, unless the readers of a large mesh still share the last look.
 func (s *Server) attendance(ctx context.Context, view *mesh.View) (_ *attendance, err error) {
 	a := &attendance{at: s.now()}
-	if last := s.attended.Load(); last != nil && a.at.Sub(last.at).Abs() < sharedFor(len(last.pods)) {
+	last := s.attended.Load()
+	if last != nil && a.at.Sub(last.at).Abs() < sharedFor(len(last.pods)) {
 		return last, nil
 	}
 	expecter := s.cfg.Expected
@@ -54,9 +61,48 @@ func (s *Server) attendance(ctx context.Context, view *mesh.View) (_ *attendance
 		a.pods = slices.DeleteFunc(slices.Clone(a.pods), func(p ExpectedPod) bool { return silent[p.Key] })
 	}
 	a.absent, a.outdated, a.unsure = s.missing(a.records, a.pods, a.at)
+	a.unprobed = s.unprobed(a, view)
 	a.judged = s.withoutExcused(a, view)
+	s.addStuck(a, view)
+	s.addUnreachable(a, last, view)
 	s.attended.Store(a)
 	return a, nil
+}
+
+// addStuck expects a report of the stuck pods too, unless their nodes are expected to be absent.
+func (s *Server) addStuck(a *attendance, view *mesh.View) {
+	if !slices.ContainsFunc(a.pods, func(p ExpectedPod) bool { return p.IsStuck }) {
+		return
+	}
+	a.pods = slices.Clone(a.pods)
+	for i, pod := range a.pods {
+		if _, isAbsent := view.Absences().Nodes[pod.Node]; pod.IsStuck && !isAbsent {
+			a.pods[i].Due = true
+		}
+	}
+	a.absent, a.outdated, a.unsure = s.missing(a.records, a.pods, a.at)
+}
+
+// unprobed returns attendance.unprobed. The node of such an agent may have been cut off while no server ran.
+func (s *Server) unprobed(a *attendance, view *mesh.View) (names []string) {
+	for _, pod := range a.pods {
+		if !pod.Due {
+			continue
+		}
+		at, hasReported := find(a.records, pod.Name)
+		if !hasReported {
+			continue
+		}
+		r := a.records[at]
+		if r.Network == "" || !r.LastUpdated.Before(s.started) {
+			continue
+		}
+		_, isProbed := view.Find(r.Key())
+		if _, isAbsent := view.Absences().Nodes[r.NodeName]; !isProbed && !isAbsent {
+			names = append(names, pod.Name)
+		}
+	}
+	return names
 }
 
 // missing lists the due pods without a report and those whose last one is too old. The lists are
@@ -136,6 +182,9 @@ func (s *Server) doubt(a *attendance) error {
 			age, len(unsure.names), unsure.due, someNames(unsure.names))
 	case err != nil:
 		return err
+	case len(a.unprobed) > 0:
+		return notYet(askAgain, "the server started %.0f s ago and cannot tell yet: it has only stored reports of %s",
+			age, someNames(a.unprobed))
 	case wait >= 0 && (len(records) == 0 || s.alone()):
 		return notYet(wait,
 			"the server started %.0f s ago and cannot tell yet: agents that have reported: %d", age, len(records))

@@ -232,7 +232,7 @@ func TestAReplacedPodIsNotOutdated(t *testing.T) {
 	}
 }
 
-func TestMatrixTrueAlsoChecksThePaths(t *testing.T) {
+func TestConnectivityCheck_FailsWithThePaths(t *testing.T) {
 	f := serve(t, nil)
 	c := newCluster(t, 2)
 	f.setRoster(c.registry.Roster())
@@ -249,13 +249,13 @@ func TestMatrixTrueAlsoChecksThePaths(t *testing.T) {
 		string(c.encode(c.row(c.agents[0], func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }),
 			false)))
 	status, body := f.get("/api/v1/connectivity_check?matrix=true")
-	want := `{"Message":"Connectivity check fails. Reason: 3 paths are failing; ` +
+	want := `{"Message":"Connectivity check fails. Reason: 3 of 12 paths are failing; ` +
 		`look up /api/v1/matrix","Absent":null,"Outdated":null}`
 	if status != 400 || body != want {
 		t.Errorf("%d %s", status, body)
 	}
-	if status, _ := f.get("/api/v1/connectivity_check"); status != 200 {
-		t.Errorf("without matrix=true: %d", status)
+	if status, body := f.get("/api/v1/connectivity_check"); status != 400 || body != want {
+		t.Errorf("without matrix=true: %d %s", status, body)
 	}
 	status, body = f.get("/api/v1/connectivity_check?matrix=maybe")
 	mustContain(t, body, `"error"`, "true or false")

@@ -22,12 +22,19 @@ func (s *Server) Judge(ctx context.Context, view *mesh.View, findings []diagnose
 }
 
 func (s *Server) verdictInput(ctx context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Input {
+	a, err := s.attendance(ctx, view)
+	return s.inputWithReports(view, findings, a, err)
+}
+
+// inputWithReports is verdictInput for the results of Server.attendance.
+func (s *Server) inputWithReports(
+	view *mesh.View, findings []diagnose.Finding, a *attendance, err error,
+) verdict.Input {
 	in := verdict.InputOf(view, findings)
 	in.Coverage, in.PodsErr = s.Coverage(), s.PodsStale()
 	in.DiagnosisErr, in.IsDiagnosisOff = s.diagnosisErr(), s.cfg.IsDiagnosisOff
 	in.CheckpointNote = s.Checkpoint().Note
 	in.RefusedNote = refusedNote(s.gate.RefusedAgents())
-	a, err := s.attendance(ctx, view)
 	if err != nil {
 		in.ReportsErr = err
 		return in

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,18 +145,20 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	return k.list, nil
 }
 
-// expectedOf lists the agents that exist at now, and says when the next of them is due; zero for none.
+// expectedOf lists the agents that exist at now, and says when the next of them is due or stuck; zero for none.
 // A pod leaves with its Node; a young pod stays, because its Node may only not be listed yet.
 func expectedOf(pods []kube.Pod, now time.Time) (list []api.ExpectedPod, next time.Time) {
 	list = make([]api.ExpectedPod, 0, len(pods))
+	hasPassed := func(at time.Time) bool { return !at.IsZero() && now.After(at) }
 	for i := range pods {
-		p, at := &pods[i], pods[i].DueAt()
-		due := !at.IsZero() && now.After(at)
-		if p.Orphan && (due || p.Terminating) {
+		p := &pods[i]
+		pod := api.ExpectedPod{Name: p.Name, Key: p.Key, Due: hasPassed(p.DueAt()), IsStuck: hasPassed(p.StuckAt())}
+		if p.Orphan && (pod.Due || pod.IsStuck || p.Terminating) {
 			continue
 		}
-		list = append(list, api.ExpectedPod{Name: p.Name, Key: p.Key, Due: due})
-		if !due && !at.IsZero() && (next.IsZero() || at.Before(next)) {
+		list = append(list, pod)
+		at := cmp.Or(p.DueAt(), p.StuckAt())
+		if !at.IsZero() && !hasPassed(at) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}

@@ -44,6 +44,32 @@ func TestAPodLeavesWithItsNode(t *testing.T) {
 	}
 }
 
+func TestExpectedOf_MarksPodsThatDoNotStartOrEnd(t *testing.T) {
+	now := time.Now()
+	long, lately := now.Add(-time.Hour), now.Add(-20*time.Second)
+	list, next := expectedOf([]kube.Pod{
+		{Name: "creating", Key: mesh.Key{Node: "a"}, Created: long, Taken: long},
+		{Name: "unscheduled", Created: long},
+		{Name: "hanging", Key: mesh.Key{Node: "b"}, Running: long, Terminating: true, Deadline: long},
+		{Name: "starting", Key: mesh.Key{Node: "c"}, Created: long, Taken: lately},
+		{Name: "ending", Key: mesh.Key{Node: "d"}, Running: long, Terminating: true, Deadline: now},
+		{Name: "running", Key: mesh.Key{Node: "e"}, Created: long, Running: long},
+		{Name: "orphan", Key: mesh.Key{Node: "f"}, Created: long, Orphan: true},
+	}, now)
+	var stuck []string
+	for _, p := range list {
+		if p.IsStuck {
+			stuck = append(stuck, p.Name)
+		}
+	}
+	if want := []string{"creating", "unscheduled", "hanging"}; !slices.Equal(stuck, want) {
+		t.Errorf("stuck: %v, want %v", stuck, want)
+	}
+	if got := next.Sub(now); got != 40*time.Second {
+		t.Errorf("the next change is in %v", got)
+	}
+}
+
 func TestVouchedFor_LeavesOutStrangers(t *testing.T) {
 	named, proven := member("named", mesh.Alive), member("proven", mesh.Alive)
 	named.Vouched, proven.Badge.Proof = true, mesh.Proven

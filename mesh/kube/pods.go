@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -37,6 +38,8 @@ type Pod struct {
 	Waiting string
 	// Terminating says that the pod was told to go.
 	Terminating bool
+	// Deadline is the end of a terminating pod's grace period.
+	Deadline time.Time
 	// Orphan says that the pod's Node does not exist any more: the API server lists the pod until its
 	// garbage collector comes by.
 	Orphan bool
@@ -64,6 +67,24 @@ func (p *Pod) DueAt() time.Time {
 		return time.Time{}
 	}
 	return p.Running.Add(2 * p.Interval)
+}
+
+// stuckAfter is how long a pod may take to start, and to end after its grace period.
+const stuckAfter = time.Minute
+
+// StuckAt is when a pod should have started, or a terminating one ended. It is zero for all other pods.
+func (p *Pod) StuckAt() time.Time {
+	var since time.Time
+	switch {
+	case p.Terminating:
+		since = p.Deadline
+	case p.Running.IsZero():
+		since = cmp.Or(p.Taken, p.Created)
+	}
+	if since.IsZero() {
+		return since
+	}
+	return since.Add(stuckAfter)
 }
 
 // addrLike is the pod's address of the family that another address has; the zero Addr where it has none.
@@ -115,6 +136,9 @@ func readPod(obj any) (string, Pod) {
 		Running: runningSince(p), Interval: defaultInterval, Labels: p.Labels, HostNetwork: p.Spec.HostNetwork}
 	out.Network, out.Created = networkOf(p), p.CreationTimestamp.Time
 	out.started, out.hasSidecar = lastStart(p, out.Running), len(p.Spec.Containers) > 1
+	if out.Terminating {
+		out.Deadline = p.DeletionTimestamp.Time
+	}
 	if p.Status.Phase == corev1.PodPending && p.Status.StartTime != nil {
 		out.Taken, out.Waiting = p.Status.StartTime.Time, waitingFor(p)
 	}

@@ -168,7 +168,9 @@ func apiServerAway(t *testing.T, w *world) {
 	t.Logf("/readyz says so after %.1f s", took.Seconds())
 	fault{finding: "service_broken", says: "apiserver"}.awaitFinding(t, w)
 	w.awaitReports(t, 3) // the reports from before the outage are outdated by then
-	if status, body, err := w.get(t.Context(), "/api/v1/connectivity_check"); err != nil || status != 200 {
+	// The finding fails the check, and no report is missing.
+	status, body, err := w.get(t.Context(), "/api/v1/connectivity_check")
+	if err != nil || status != 400 || !strings.Contains(body, `"Absent":null,"Outdated":null`) {
 		t.Errorf("connectivity_check without the API server: %d %s %v", status, body, err)
 	}
 	if err := w.API.Start(t.Context()); err != nil {

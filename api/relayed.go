@@ -1,0 +1,56 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"netchecker/api/show"
+	"netchecker/api/wire"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+)
+
+// failsPing reports whether an agent could not reach the server's endpoint, which is the first URL that it probes.
+// The original agent had no other way for its report.
+func failsPing(r *wire.Record) bool {
+	return r.Network != "" && len(r.NetworkProbes) > 0 && r.NetworkProbes[0].ConnectionResult == 0
+}
+
+// followRelayed keeps attendance.relayedSince current while no client asks.
+func (s *Server) followRelayed(ctx context.Context, records []*wire.Record) error {
+	last := s.attended.Load()
+	isAnyRelayed := last != nil && len(last.relayedSince) > 0
+	if !isAnyRelayed && !slices.ContainsFunc(records, failsPing) {
+		return nil
+	}
+	_, err := s.attendance(ctx, s.sharedView())
+	return err
+}
+
+// addUnreachable adds the agents whose reports would be outdated without relays. The first relayed report comes an
+// interval after the last direct one, so that takes one more. last is the previous attendance, or nil.
+func (s *Server) addUnreachable(a, last *attendance, view *mesh.View) {
+	if !slices.ContainsFunc(a.records, failsPing) {
+		return
+	}
+	a.relayedSince = map[string]time.Time{}
+	agents := view.Agents()
+	accepted := slices.DeleteFunc(slices.Clone(s.Findings()), func(f diagnose.Finding) bool { return f.Accepted == nil })
+	for _, r := range a.records {
+		i, isKnown := view.Find(r.Key())
+		if !isKnown || !failsPing(r) || agents[i].Report != mesh.Reporting || agents[i].Via == "" {
+			continue
+		}
+		since := r.LastUpdated
+		if last != nil && !last.relayedSince[r.Name].IsZero() {
+			since = last.relayedSince[r.Name]
+		}
+		a.relayedSince[r.Name] = since
+		isAccepted := slices.ContainsFunc(accepted, func(f diagnose.Finding) bool { return show.IsAbout(&f, r.NodeName) })
+		_, isOutdated := slices.BinarySearch(a.outdated, r.Name)
+		if a.at.Sub(since) > r.Interval() && !isAccepted && !isOutdated {
+			a.unreachable = append(a.unreachable, r.Name)
+		}
+	}
+}
