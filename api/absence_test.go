@@ -67,7 +67,9 @@ func TestAbsence_IsNamedInEveryAnswerAndFailsNone(t *testing.T) {
 	)
 	f := withAbsentNodes(t, nil)
 	for path, texts := range map[string][]string{
-		"matrix":   {`"verdict":"ok"`, summary, reason, `"zone":"b",` + fields, `{"name":"node9","phase":"joining"`},
+		"matrix": {`"state":"ok"`, summary, `"excused_paths":18`, `"pairs":[]`},
+		"matrix?detail=full": {`"verdict":"ok"`, summary, reason, `"zone":"b",` + fields,
+			`{"name":"node9","phase":"joining"`},
 		"overview": {`"verdict":"ok"`, summary, fields, `"state":"excused","reason":"` + reason},
 		"matrix?format=text": {"OK  ", "4 reporting, 2 excused", summary, "not listed: 18 unknown paths",
 			"note: In maintenance: node1 (it was drained). Excused until 00:15:00 UTC."},
@@ -90,7 +92,7 @@ func TestAbsence_PathsHaveAReasonAndNoFinding(t *testing.T) {
 	f := withAbsentNodes(t, withFindings(diagnose.Finding{
 		ID: "a", Severity: causes.Critical, Paths: []diagnose.Selector{{Source: "node2"}},
 	}))
-	pairs := f.decoded("/api/v1/matrix").Pairs
+	pairs := f.decoded("/api/v1/matrix?state=unknown").Pairs
 	if len(pairs) != 18 {
 		t.Errorf("%d paths are not ok, want 18", len(pairs))
 	}
@@ -136,8 +138,8 @@ func TestMatrix_ShowsATerminatingAgentOfTheView(t *testing.T) {
 	f := healthy(t, 2, nil)
 	deleted := mesh.Absence{Phase: mesh.PhaseLeaving, Reason: "its pod is being deleted"}
 	f.matrix.SetAbsences(mesh.Absences{Agents: map[string]mesh.Absence{"agent-pod-1": deleted}}, f.clock())
-	f.wantAnswer(t, "matrix", 200, `"verdict":"ok"`, `"terminating":true`, "; with an excused agent: node1",
-		"the pod agent of node1 is excused: its pod is being deleted")
+	f.wantAnswer(t, "matrix?detail=full", 200, `"verdict":"ok"`, `"terminating":true`,
+		"; with an excused agent: node1", "the pod agent of node1 is excused: its pod is being deleted")
 }
 
 func TestConnectivityCheck_ExcusesReportsOnlyWithMatrix(t *testing.T) {

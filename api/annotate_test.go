@@ -40,7 +40,7 @@ func TestNodesAndAgentsAreAnnotated(t *testing.T) {
 			State string
 			Nodes []node
 		}
-		_, body := f.get("/api/v1/matrix")
+		_, body := f.get("/api/v1/matrix?detail=full")
 		if err := json.Unmarshal([]byte(body), &out); err != nil {
 			t.Fatal(err)
 		}

@@ -99,14 +99,14 @@ func storeLine(st StoreStats) string {
 // indexText lists the requests.
 const indexText = `netchecker server %s
 
-/api/v1/connectivity_check       200 when every agent reports, 400 with the list of those that do not; ` +
-	`?matrix=true also checks the paths
-/api/v1/matrix?format=text       every path between every pair of nodes, for reading; format=json, text, csv
+/api/v1/connectivity_check       400 with the cause when the network fails or an agent does not report, else 200
+    ?matrix=true                 500 unless all paths are known to work
+/api/v1/matrix?format=text       the verdict and the paths that fail, for reading; format=json, text, csv
     &state=all                   also: ok, degraded, failing, unknown, marked (default: not ok, or marked by a finding)
     &path=pod-to-pod             also: host-to-pod, pod-to-host, host-to-host
     &source=NODE&destination=NODE  or &node=NODE for both directions
     &finding=ID                  the paths that one finding is about
-    &detail=pairs                without the agents
+    &detail=full                 with whole findings, and in JSON the agents and the coverage
     &at=TIME                     the state at that time, or so long ago: 2026-01-02T15:04:05Z or 15m
 /api/v1/findings                 what is broken, and why; ?at=TIME at that time, ?since=TIME also what has closed since
     ?node=NODE                   only those about a node

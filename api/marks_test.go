@@ -29,8 +29,8 @@ func TestMatrix_MarksPathsThatAreOKAlone(t *testing.T) {
 	}
 	const mark = `"fault":true,"sources":null,"destinations":["node2"],"paths":["pod-to-pod"],"includes_ok":true}`
 	for path, want := range map[string][]string{
-		"matrix":   {mark, `"pairs":[]`},
-		"overview": {mark},
+		"matrix?detail=full": {mark, `"pairs":[{"source":"node1","destination":"node2"`},
+		"overview":           {mark},
 		"matrix?format=text": {
 			" ..  !... ....\n", "node2    ....  ..  ....\n", ".... !...  ..\n", "! ok alone, but in a finding",
 		},

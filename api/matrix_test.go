@@ -153,7 +153,8 @@ func TestNode2ComesBeforeNode10(t *testing.T) {
 		}
 	}
 	var m struct{ Nodes []struct{ Name string } }
-	if _, body := f.get("/api/v1/matrix"); json.Unmarshal([]byte(body), &m) != nil || m.Nodes[1].Name != "node10" {
+	_, body := f.get("/api/v1/matrix?detail=full")
+	if json.Unmarshal([]byte(body), &m) != nil || m.Nodes[1].Name != "node10" {
 		t.Errorf("JSON: %+v", m)
 	}
 }
@@ -171,7 +172,7 @@ func TestTheMatrixInItsThreeForms(t *testing.T) {
 		}
 		golden.Compare(t, "testdata/"+name, body)
 	}
-	_, body := f.get("/api/v1/matrix")
+	_, body := f.get("/api/v1/matrix?detail=full")
 	var pretty strings.Builder
 	var v any
 	if err := json.Unmarshal([]byte(body), &v); err != nil {
@@ -219,12 +220,12 @@ func TestNothingFoundIsSaidOfWhatWasAskedForAlone(t *testing.T) {
 func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 	f := serve(t, nil)
 	status, body := f.get("/api/v1/matrix")
-	want := `{"generated_at":"2026-01-01T00:00:00.000Z","verdict":"unknown","verdict_reason":"paths",` +
-		`"verdict_summary":"no path is known","verdict_notes":[],"state":"unknown","nodes":[],"paths":{` +
+	want := `{"generated_at":"2026-01-01T00:00:00.000Z","state":"unknown","verdict":"unknown",` +
+		`"verdict_reason":"paths","verdict_summary":"no path is known","verdict_notes":[],"paths":{` +
 		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,` +
 		`"degraded":0,"failing":0,"unknown":0},"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
 		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},` +
-		`"pairs":[],"marked_pairs":[],"findings":[],"marks":[]}` + "\n"
+		`"findings":[],"pairs":[]}` + "\n"
 	if status != 200 || body != want {
 		t.Errorf("%d %s", status, body)
 	}
@@ -238,7 +239,7 @@ func TestAnAgentThatWasNeverHeardOfHasNoAddress(t *testing.T) {
 	f.setRoster(&mesh.Roster{
 		Agents: []mesh.Member{{Agent: mesh.Agent{Name: "agent-x", Key: mesh.Key{Node: "node1"}}, Life: mesh.Dead}},
 	})
-	for _, path := range []string{"/api/v1/matrix", "/api/v1/explain?node=node1"} {
+	for _, path := range []string{"/api/v1/matrix?detail=full", "/api/v1/explain?node=node1"} {
 		if status, body := f.get(path); status != 200 || !strings.Contains(body, `"address":""`) {
 			t.Errorf("%s: %d %s", path, status, body)
 		}
@@ -338,7 +339,7 @@ func TestEveryPathHasItsKeysAndUnknownFiguresAreLeftOut(t *testing.T) {
 
 func TestTheEncoderAgreesWithEncodingJSON(t *testing.T) {
 	f := troubled(t)
-	_, body := f.get("/api/v1/matrix?state=all")
+	_, body := f.get("/api/v1/matrix?state=all&detail=full")
 	var v any
 	if err := json.Unmarshal([]byte(body), &v); err != nil {
 		t.Fatal(err)

@@ -7,14 +7,14 @@ info:
     What a netchecker server answers. Times are RFC 3339 in UTC, durations carry their unit in the key, an error is
     an object with the key `error`, whose text names the bad value and what is allowed.
 
-    Objects of this description may gain keys, and lists of names values; none is removed or changes its meaning.
+    Objects may gain keys, and enumerations values. Only a major release removes one or changes its meaning.
     `/api/v1/agents/…` and `/api/v1/connectivity_check` are as they were in k8s-netchecker-server.
 
     Every request with GET also works with HEAD. A path that is not described is answered 404 and a method 405, both with
     such an error. A client on another host needs the server's password for `/api/v1/explain` and `/api/v1/throughput`,
     and gets findings in `brief` without it. A server with users in `-web-config` answers anonymous requests with 401 in plain text.
     The examples are answers of a lab of three nodes in which node3 has closed udp/8472, unless they say otherwise.
-    Their lists and probes are shortened.
+    Their lists and probes are shortened. That of the matrix has `detail=full`.
 security:
   - {}
   - password: []
@@ -32,17 +32,17 @@ paths:
   /api/v1/matrix:
     get:
       tags: [network]
-      summary: The state of every path and agent
+      summary: The verdict, the findings in brief, and the paths that are not ok
       description: |
-        `pairs` holds the paths that are not ok, unless `state` says otherwise, in the order of source, destination and
-        family. `marked_pairs` holds those that an open warning or critical finding is about, also if they are ok. Text
-        and CSV list both kinds together. All filters apply at once, and none changes the verdict or the counts in `paths`.
-        Lists may be separated by commas or given in several parameters.
+        `pairs` holds the paths that are not ok, and those that an open warning or critical finding is about. Without a
+        filter, JSON has the worst 200 of them, and `all_pairs_url` if there are more. With any filter the list is whole, in
+        the order of source, destination and family; CSV is always whole. All filters apply at once, and none changes the
+        verdict or the counts in `paths`. Lists may be separated by commas or given in several parameters.
       operationId: getMatrix
       parameters:
         - name: state
           in: query
-          description: which states; `marked` stands for the paths of `marked_pairs`, without its limit
+          description: which states; `marked` stands for the paths that an open warning or critical finding is about
           style: form
           explode: false
           schema: {type: array, items: {type: string, enum: [all, ok, degraded, failing, unknown, marked]}}
@@ -59,10 +59,10 @@ paths:
         - name: detail
           in: query
           description: >-
-            `pairs` leaves out `nodes`, `marks`, `coverage`, `absent_nodes` and `accepted_entries`, and the excused paths
-            unless `state` is given or their node is named. It has brief findings, and unless `finding` is given only those
-            that change the verdict.
-          schema: {type: string, enum: [full, pairs], default: full}
+            `pairs` has brief findings, and unless `finding` is given only those that change the verdict. It leaves out the
+            excused paths unless `state` is given or their node is named. `full` has them, whole findings, `nodes`, `marks`,
+            `coverage`, `absent_nodes` and `accepted_entries`.
+          schema: {type: string, enum: [full, pairs], default: pairs}
         - $ref: "#/components/parameters/path"
         - $ref: "#/components/parameters/family"
         - $ref: "#/components/parameters/source"
@@ -70,9 +70,7 @@ paths:
         - $ref: "#/components/parameters/at"
         - name: format
           in: query
-          description: >-
-            text is for reading in a terminal. csv has one line a path and, with `state=marked`, `finding` or
-            `detail=pairs`, a last column with the IDs of its findings.
+          description: text is for reading in a terminal, and csv has one line a path
           schema: {type: string, enum: [json, text, csv], default: json}
       responses:
         "200":
@@ -126,8 +124,7 @@ paths:
                   pod-to-host: {total: 9, ok: 9, degraded: 0, failing: 0, unknown: 0}
                   host-to-host: {total: 6, ok: 6, degraded: 0, failing: 0, unknown: 0}
                 pairs:
-                  - &pair
-                    source: node1
+                  - source: node1
                     destination: node3
                     path: pod-to-pod
                     family: ipv4
@@ -139,7 +136,6 @@ paths:
                       tcp: {state: failing, loss: 1, error: timeout}
                       icmp: {state: failing, loss: 1, error: timeout}
                     findings: [fb3d4bbddc3d5d7b]
-                marked_pairs: [*pair]
                 findings:
                   - &finding
                     kind: overlay_broken
@@ -767,16 +763,16 @@ paths:
   /api/v1/connectivity_check:
     get:
       tags: [agents]
-      summary: Did all agents report recently?
+      summary: Does the network work, and did all agents report recently?
       operationId: connectivityCheck
       parameters:
         - name: matrix
           in: query
-          description: "true asks about paths and findings too: 400 also while a path is failing or degraded or a finding is worse than an info, 500 also while paths are unknown or coverage is not complete. The paths and reports of nodes that are not serving then do not count"
+          description: "true follows the verdict alone: 500 whenever it is unknown, and nodes that are not serving owe no report"
           schema: {type: boolean, default: false}
       responses:
         "200":
-          description: all expected agents reported within two of their intervals
+          description: all expected agents reported within two of their intervals, and no fault is known
           headers:
             Netchecker-Starting-Pods: {description: "the pods that are not expected yet and have not reported; absent for none", schema: {type: integer}}
           content:
@@ -784,13 +780,13 @@ paths:
               schema: {$ref: "#/components/schemas/Check"}
               example: {Message: All 6 pods successfully reported back to the server, Absent: null, Outdated: null}
         "400":
-          description: these agents did not, or paths fail; a wrong parameter
+          description: these agents did not, or the verdict is failing or degraded; a wrong parameter
           content:
             application/json:
               schema:
                 anyOf: [{$ref: "#/components/schemas/Check"}, {$ref: "#/components/schemas/Error"}]
               example:
-                Message: "Connectivity check fails. Reason: 8 paths are failing; look up /api/v1/matrix"
+                Message: "Connectivity check fails. Reason: UDP port 8472 (vxlan) is blocked inbound at node3; look up /api/v1/matrix"
                 Absent: null
                 Outdated: null
         "500":
@@ -1327,7 +1323,7 @@ components:
       description: the `id` of a finding, its `key`, or a beginning of either that names only one
       type: string
     BriefFinding:
-      description: those keys of a finding that the matrix has with `detail=pairs`
+      description: those keys of a finding that the matrix has without `detail=full`
       type: object
       additionalProperties: false
       required: [id, severity, kind, title, since, explains]
@@ -1362,22 +1358,19 @@ components:
         generated_at: {$ref: "#/components/schemas/Time"}
         verdict: {$ref: "#/components/schemas/Verdict"}
         verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
-        verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_summary: {type: string, description: "the reason in one line, of a finding only its title; if ok, what was judged and what was left out"}
         verdict_headline: {type: string, description: "the worst fault in a few words; left out if there is none"}
         verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
         state:
-          description: that of the worst path, but unknown in place of ok unless coverage is complete
+          description: the same as `verdict`
           $ref: "#/components/schemas/State"
         coverage: {$ref: "#/components/schemas/Coverage"}
-        nodes: {type: array, items: {$ref: "#/components/schemas/Node"}, description: "left out only with `detail=pairs`"}
+        nodes: {type: array, items: {$ref: "#/components/schemas/Node"}, description: "only with `detail=full`"}
         paths: {$ref: "#/components/schemas/Paths"}
+        excused_paths: {type: integer, minimum: 1, description: the unknown paths of agents that are excused or have left; left out for none}
         pairs: {type: array, items: {$ref: "#/components/schemas/Pair"}}
-        marked_pairs:
-          description: those of the chosen paths that have `findings`; in any state, unless `state` is given
-          type: array
-          maxItems: 50000
-          items: {$ref: "#/components/schemas/Pair"}
-        marked_pairs_truncated: {const: true, description: "there are more, which `state=marked` lists in `pairs`"}
+        pairs_truncated: {const: true, description: "`pairs` has only the worst paths"}
+        all_pairs_url: {type: string, description: "path and query of the request for the whole list; only beside `pairs_truncated`"}
         findings:
           type: array
           items: {oneOf: [{$ref: "#/components/schemas/Finding"}, {$ref: "#/components/schemas/BriefFinding"}]}
@@ -1607,7 +1600,7 @@ components:
         loss: {$ref: "#/components/schemas/Share", description: of the probes, those that did not come back}
         forward_loss: {$ref: "#/components/schemas/Share", description: of the requests, those that did not arrive}
         return_loss: {$ref: "#/components/schemas/Share", description: of the answers, those that got lost on the way back}
-        rtt_ms: {type: [number, "null"], exclusiveMinimum: 0, description: "the shortest of the last round trips; null or left out for a failing probe"}
+        rtt_ms: {type: number, exclusiveMinimum: 0, description: "the shortest of the last round trips; left out for a failing probe"}
         error: {type: string}
         bad_flows: {type: string, pattern: "^[0-9]+ of [0-9]+$", description: source ports that lose everything}
         dead_flows: {type: array, items: {type: integer, minimum: 0, maximum: 15}, description: "which of an agent's 16 source ports these are, by number"}
@@ -1632,16 +1625,16 @@ components:
         severity: {type: string, enum: [critical, warning, info]}
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
-        key: {type: string, description: "the label `finding` of its alert, which is the same when the fault comes back; absent in findings that releases up to 2.3.0 stored"}
+        key: {type: string, description: "the label `finding` of its alert, which is the same when the fault comes back; a stored finding may lack it"}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
         last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart, and if it closed in that state"}
         brief: {const: true, description: "present if the client lacks the password: `summary` is the title, and detail, steps, evidence and walk are withheld"}
         merged_into: {type: string, description: "present if it closed without a repair: the id of the open finding that it is a part of"}
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
-        title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}
+        title: {type: string, description: the fault in about twelve words; a stored finding may lack it}
         detail: {type: string, description: what was observed}
         remediation: {type: string, description: "what to do, in one line; commands are in backquotes"}
-        remedy: {type: array, items: {$ref: "#/components/schemas/Step"}, description: "the steps from which remediation and check are rendered; absent in findings of releases before 2.3.0"}
+        remedy: {type: array, items: {$ref: "#/components/schemas/Step"}, description: "the steps from which remediation and check are rendered; a stored finding may lack them"}
         location:
           type: object
           additionalProperties: false
@@ -1687,7 +1680,7 @@ components:
       required: [action, place, ready]
       properties:
         action: {type: string, enum: [fix, identify, check], description: "only a fix changes anything; identify prints how to carry one out"}
-        if: {type: string, description: "only in findings of 2.3.0: the step applies if the preceding identify step prints this word on a line"}
+        if: {type: string, description: "only in stored findings: the step applies if the preceding identify step prints this word on a line"}
         place: {type: string, enum: [nodes, other_nodes, all_nodes, pod, anywhere, network], description: "pod is the agent's pod; commands on nodes and in pods need root"}
         nodes: {type: array, items: {$ref: "#/components/schemas/Name"}, description: "the nodes to run it on, or for other_nodes those to leave out"}
         text: {type: string}
@@ -1930,10 +1923,10 @@ components:
         verdict: {$ref: "#/components/schemas/Verdict"}
         verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
         brief: {const: true, description: "present if the client lacks the password, and so gets each finding in brief"}
-        verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_summary: {type: string, description: "the reason in one line, of a finding only its title; if ok, what was judged and what was left out"}
         verdict_headline: {type: string, description: "the worst fault in a few words; left out if there is none"}
         verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
-        state: {$ref: "#/components/schemas/State", description: "that of the paths, which stay ok under light loss"}
+        state: {$ref: "#/components/schemas/State", description: "the same as `verdict`"}
         agents:
           type: object
           additionalProperties: false
@@ -1943,6 +1936,7 @@ components:
             reporting: {type: integer, minimum: 0}
             oldest_report: {$ref: "#/components/schemas/TimeOrNone", description: the last row of the reporting agent that has been silent for longest}
         paths: {$ref: "#/components/schemas/Paths"}
+        excused_paths: {type: integer, minimum: 1, description: the unknown paths of agents that are excused or have left; left out for none}
         coverage: {$ref: "#/components/schemas/Coverage"}
         nodes:
           description: the nodes in the order of rows and columns; left out when they did not change

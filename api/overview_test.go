@@ -75,7 +75,7 @@ func (o *overview) cells() map[string][4]string {
 
 // fromMatrix makes the same of /api/v1/matrix: the worse of two families, none where there is no path.
 func (f *face) fromMatrix(nodes int) map[string][4]string {
-	_, body := f.get("/api/v1/matrix?state=all")
+	_, body := f.get("/api/v1/matrix?state=all&detail=full")
 	out := map[string][4]string{}
 	for i := range nodes {
 		for j := range nodes {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/api"
 	"netchecker/mesh"
 )
 
@@ -88,10 +89,12 @@ func TestMatrix_SeparatesFamilies(t *testing.T) {
 }
 
 func TestConnectivityCheck_MatrixParameter(t *testing.T) {
-	f := dualStack(t)
+	f := serve(t, func(c *api.Config) { c.Expected = &pods{list: due("a")} })
+	f.post("/api/v1/agents/a", oldReport("a", "n1", 60))
+	f.wantAnswer(t, "connectivity_check", 200)
 	for _, query := range []string{"Matrix=TRUE", "matrix", "matrix=", "matrix=yes", "matrix=0&matrix=1"} {
-		if status, body := f.get("/api/v1/connectivity_check/?" + query); status != 400 ||
-			!strings.Contains(body, "1 paths are failing") {
+		if status, body := f.get("/api/v1/connectivity_check/?" + query); status != 500 ||
+			!strings.Contains(body, "no path is known") {
 			t.Errorf("%s: %d %s", query, status, body)
 		}
 	}

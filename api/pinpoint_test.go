@@ -18,6 +18,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/client"
+	"netchecker/api/show"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -28,7 +29,7 @@ import (
 
 const lossID, lossLabel = "e905786b41d2c7f3", "7b6517b5a3c09e21"
 
-// lightLoss is a finding about 3 % loss on the way to a node. As in 2.3.0, its count has both directions.
+// lightLoss is a finding about 3 % loss on the way to a node. Its count has both directions.
 func lightLoss(node string) diagnose.Finding {
 	title := "About 3 % of the packets to " + node + " are lost"
 	return diagnose.Finding{
@@ -65,8 +66,7 @@ func oneDead(from, to mesh.Key) [probe.Kinds]probe.Status {
 
 type pinpointed struct {
 	client.Matrix
-	Marked      []client.Pair      `json:"marked_pairs"`
-	IsTruncated bool               `json:"marked_pairs_truncated"`
+	AllPairsURL string             `json:"all_pairs_url"`
 	Findings    []diagnose.Finding `json:"findings"`
 }
 
@@ -81,26 +81,27 @@ func (f *face) pinpoint(t *testing.T, query string) (m pinpointed) {
 func TestMatrix_ListsTheMarkedPathsInEveryFormat(t *testing.T) {
 	f := healthy(t, 8, withFindings(lightLoss("node5")))
 	f.putRows(newCluster(t, 8), oneDead)
-	for query, want := range map[string]struct{ pairs, marked, lines int }{
-		"":                                     {1, 28, 29},
-		"detail=pairs":                         {1, 28, 29},
-		"state=marked":                         {28, 28, 28},
-		"state=failing":                        {1, 0, 1},
-		"state=failing,marked":                 {29, 28, 29},
-		"state=all,marked":                     {240, 28, 240},
-		"finding=" + lossID:                    {28, 28, 28},
-		"finding=" + lossLabel:                 {28, 28, 28},
-		"finding=7B65&path=pod-to-pod":         {7, 7, 7},
-		"finding=e905&state=failing":           {0, 0, 0},
-		"finding=e905&state=marked&node=node2": {4, 4, 4},
-		"node=node2":                           {1, 4, 5},
-		"node=node5":                           {0, 28, 28},
-		"node=node3&state=all":                 {58, 4, 58},
-		"node=node2&source=node1":              {1, 0, 1},
+	for query, want := range map[string]struct{ marked, lines int }{
+		"":                                     {28, 29},
+		"detail=pairs":                         {28, 29},
+		"state=marked":                         {28, 28},
+		"state=failing":                        {0, 1},
+		"state=failing,marked":                 {28, 29},
+		"state=all,marked":                     {28, 240},
+		"finding=" + lossID:                    {28, 28},
+		"finding=" + lossLabel:                 {28, 28},
+		"finding=7B65&path=pod-to-pod":         {7, 7},
+		"finding=e905&state=failing":           {0, 0},
+		"finding=e905&state=marked&node=node2": {4, 4},
+		"node=node2":                           {4, 5},
+		"node=node5":                           {28, 28},
+		"node=node3&state=all":                 {4, 58},
+		"node=node2&source=node1":              {0, 1},
 	} {
 		m := f.pinpoint(t, query)
-		if len(m.Pairs) != want.pairs || len(m.Marked) != want.marked || m.Verdict != "failing" {
-			t.Errorf("%s: %d pairs, %d marked, %s; want %+v", query, len(m.Pairs), len(m.Marked), m.Verdict, want)
+		inFinding := slices.DeleteFunc(slices.Clone(m.Pairs), func(p client.Pair) bool { return p.Findings == nil })
+		if len(m.Pairs) != want.lines || len(inFinding) != want.marked || m.State != "failing" || m.IsTruncated {
+			t.Errorf("%s: %d pairs, %d marked, %s; want %+v", query, len(m.Pairs), len(inFinding), m.State, want)
 		}
 		if len(m.Findings) != 1 || m.Findings[0].Explains != 28 || m.Findings[0].Key != lossLabel {
 			t.Errorf("%s: findings %+v", query, m.Findings)
@@ -109,15 +110,8 @@ func TestMatrix_ListsTheMarkedPathsInEveryFormat(t *testing.T) {
 		if err != nil || len(rows)-1 != want.lines {
 			t.Fatalf("%s: %d lines of CSV, want %d: %v", query, len(rows)-1, want.lines, err)
 		}
-		// The released header stays, unless a parameter asks for more.
-		hasColumn := regexp.MustCompile(`marked|finding=|detail=pairs`).MatchString(query)
-		if last := rows[0][len(rows[0])-1]; hasColumn && last != "findings" || !hasColumn && last != "accepted" {
-			t.Errorf("%s: the last column is %s", query, last)
-		}
-		rows, err = csv.NewReader(strings.NewReader(f.wantAnswer(t, "matrix?format=csv&detail=pairs&"+
-			strings.TrimPrefix(query, "detail=pairs"), 200))).ReadAll()
-		if err != nil {
-			t.Fatal(err)
+		if last := rows[0][len(rows[0])-2:]; !slices.Equal(last, []string{"accepted", "findings"}) {
+			t.Errorf("%s: the last columns are %s", query, last)
 		}
 		marked := slices.DeleteFunc(rows, func(row []string) bool { return row[len(row)-1] != lossID })
 		text := f.wantAnswer(t, "matrix?format=text&"+query, 200, "FAILING  ", "verdict failing: 1 of 240 paths is")
@@ -126,7 +120,7 @@ func TestMatrix_ListsTheMarkedPathsInEveryFormat(t *testing.T) {
 			t.Errorf("%s: CSV marks %d; want %+v in\n%s", query, len(marked), want, text)
 		}
 	}
-	if m := f.pinpoint(t, "node=NODE2"); len(m.Nodes) != 1 || m.Nodes[0].Name != "node2" {
+	if m := f.pinpoint(t, "node=NODE2&detail=full"); len(m.Nodes) != 1 || m.Nodes[0].Name != "node2" {
 		t.Errorf("nodes: %+v", m.Nodes)
 	}
 }
@@ -152,7 +146,7 @@ func TestMatrix_ChoosesAnAcceptedFindingButDoesNotMarkIt(t *testing.T) {
 	accepted := lightLoss("node2")
 	accepted.Accepted = &mesh.AcceptedEntry{Reason: "known"}
 	f := healthy(t, 3, withFindings(accepted))
-	if m := f.pinpoint(t, "state=marked&detail=pairs"); len(m.Pairs)+len(m.Marked)+len(m.Findings) != 0 {
+	if m := f.pinpoint(t, "state=marked&detail=pairs"); len(m.Pairs)+len(m.Findings) != 0 {
 		t.Errorf("%+v", m)
 	}
 	if m := f.pinpoint(t, "finding=e905&detail=pairs"); len(m.Pairs) != 8 || m.Findings[0].Explains != 8 {
@@ -184,7 +178,7 @@ func largeFace(t *testing.T, nodes int, change func(*api.Config)) *face {
 	return f
 }
 
-func TestMatrix_WithDetailPairsIsSmallAtAnySize(t *testing.T) {
+func TestMatrix_IsSmallAtAnySize(t *testing.T) {
 	for _, nodes := range []int{8, 5000} {
 		var infos []diagnose.Finding
 		absent := map[string]mesh.Absence{}
@@ -200,7 +194,7 @@ func TestMatrix_WithDetailPairsIsSmallAtAnySize(t *testing.T) {
 		})
 		f.post("/api/v1/agents/agent-pod-0", oldReport("agent-pod-0", "node0", 60))
 		f.setAbsent(absent)
-		body := f.wantAnswer(t, "matrix?detail=pairs", 200, `"verdict":"ok"`, `"pairs":[],"marked_pairs":[]`)
+		body := f.wantAnswer(t, "matrix", 200, `"verdict":"ok"`, `"pairs":[]`)
 		if t.Logf("%d nodes: %d bytes", nodes, len(body)); len(body) >= 4000 {
 			t.Errorf("%.5000s", body)
 		}
@@ -214,13 +208,70 @@ func TestMatrix_BoundsMarkedPairsInASampledMesh(t *testing.T) {
 	if !f.server.View().IsSampled() {
 		t.Fatal("the mesh is not sampled")
 	}
-	m := f.pinpoint(t, "detail=pairs")
-	if len(m.Marked) != 50_000 || !m.IsTruncated || m.Findings[1].Explains != 4*600*599 {
-		t.Errorf("%d marked, truncated %v, %+v", len(m.Marked), m.IsTruncated, m.Findings)
+	m := f.pinpoint(t, "")
+	if len(m.Pairs) != show.MaxPairs || !m.IsTruncated || m.Findings[1].Explains != 4*600*599 {
+		t.Errorf("%d marked, truncated %v, %+v", len(m.Pairs), m.IsTruncated, m.Findings)
 	}
 	m = f.pinpoint(t, "detail=pairs&finding="+lossLabel)
 	if len(m.Pairs) != 4*599 || m.IsTruncated || m.Findings[0].Explains != len(m.Pairs) {
 		t.Errorf("%d pairs, truncated %v, %+v", len(m.Pairs), m.IsTruncated, m.Findings)
+	}
+}
+
+func TestMatrix_CutsOnlyTheUnfilteredListAndKeepsTheWorst(t *testing.T) {
+	const nodes, slow, dead = 12, 4*12*12 - 2*12 - 23, 23
+	f := healthy(t, nodes, nil)
+	f.putRows(newCluster(t, nodes), func(from, _ mesh.Key) [probe.Kinds]probe.Status {
+		if from.String() == "node9/host" { // the last source in the order of the bytes
+			return lost(time.Second)
+		}
+		s := good()
+		s[probe.MTU] = lost(time.Second)[probe.MTU]
+		return s
+	})
+	for _, query := range []string{"", "detail=pairs", "detail=full"} {
+		m := f.pinpoint(t, query)
+		if len(m.Pairs) != show.MaxPairs || !m.IsTruncated {
+			t.Fatalf("%q: %d pairs, truncated %v", query, len(m.Pairs), m.IsTruncated)
+		}
+		for i, p := range m.Pairs {
+			if (p.State == "failing") != (i < dead) {
+				t.Fatalf("%q: path %d is %s", query, i, p.State)
+			}
+		}
+		if all := f.decoded(m.AllPairsURL); len(all.Pairs) != slow+dead || all.IsTruncated {
+			t.Errorf("%s has %d pairs, truncated %v", m.AllPairsURL, len(all.Pairs), all.IsTruncated)
+		}
+	}
+	for query, want := range map[string]int{"state=all": slow + dead, "state=degraded": slow, "family=4": slow + dead} {
+		if m := f.pinpoint(t, query); len(m.Pairs) != want || m.IsTruncated || m.AllPairsURL != "" {
+			t.Errorf("%s: %d pairs, want %d; truncated %v", query, len(m.Pairs), want, m.IsTruncated)
+		}
+	}
+	if lines := strings.Count(f.wantAnswer(t, "matrix?format=csv", 200), "\n"); lines != 1+slow+dead {
+		t.Errorf("%d lines of CSV", lines)
+	}
+}
+
+func TestShortAnswers_HaveNoEvidence(t *testing.T) {
+	const setting = "net.ipv4.ip_forward"
+	finding := lightLoss("node2")
+	finding.Detail, finding.Remediation = setting+" is 0.", "Set "+setting+" to 1."
+	finding.Summary = finding.Title + ". " + finding.Detail + " " + finding.Remediation
+	finding.Evidence = []causes.Fact{{Node: "node2", Value: setting}}
+	stored := finding
+	stored.Title = ""
+	for _, open := range []diagnose.Finding{finding, stored} {
+		f := healthy(t, 3, withFindings(open))
+		for path, status := range map[string]int{
+			"matrix": 200, "matrix?finding=" + lossID: 200, "matrix?format=text": 200, "connectivity_check": 400,
+		} {
+			if body := f.wantAnswer(t, path, status, finding.Title); strings.Contains(body, setting) {
+				t.Errorf("%s: %s", path, body)
+			}
+		}
+		f.wantAnswer(t, "matrix?detail=full", 200, setting)
+		f.wantAnswer(t, "matrix?detail=full&format=text", 200, setting)
 	}
 }
 
@@ -304,7 +355,7 @@ func TestMatrix_HasNoOldFiguresOfADeadPath(t *testing.T) {
 	f.putRows(newCluster(t, 2), oneDead)
 	for _, query := range []string{"detail=pairs", "format=csv", "format=text"} {
 		body := f.wantAnswer(t, "matrix?"+query, 200, "timeout")
-		if regexp.MustCompile(`0\.08|108|rtt_ms":\d|max_bytes":|largest`).MatchString(body) {
+		if regexp.MustCompile(`0\.08|108|rtt_ms":|max_bytes":|largest`).MatchString(body) {
 			t.Errorf("%s: %s", query, body)
 		}
 	}

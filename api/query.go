@@ -21,13 +21,11 @@ import (
 
 // query is what a reader of the matrix asked for.
 type query struct {
-	format  string
-	isBrief bool
-	choice  show.Choice
-	// isAboutFindings is set if a parameter asks for the paths of findings.
-	isAboutFindings bool
-	handle          string    // that of a finding; "" for none
-	at              time.Time // the zero time for now
+	format string
+	isFull bool
+	choice show.Choice
+	handle string    // that of a finding; "" for none
+	at     time.Time // the zero time for now
 }
 
 // queryWords are the parameters of the matrix.
@@ -49,19 +47,16 @@ func parseQuery(values url.Values, now time.Time) (q query, err error) {
 	if q.format = "json"; len(formats) > 0 {
 		q.format = formats[len(formats)-1]
 	}
-	detail, err := itemOf("detail", values, "full", func(text string) (string, error) {
-		return parse.Choice(text, "full", "pairs")
-	})
+	detail, err := itemOf("detail", values, "pairs", show.ParseDetail)
 	if err != nil {
 		return q, err
 	}
-	q.isBrief = detail == "pairs"
+	q.isFull = detail == "full"
 	if q.handle, err = itemOf("finding", values, "", show.ParseHandle); err != nil {
 		return q, err
 	}
 	filter, states, err := parseFilter(values, show.ParseMatrixState)
 	q.choice = q.choiceOf(filter, states)
-	q.isAboutFindings = q.handle != "" || slices.Contains(states, show.Marked)
 	return q, err
 }
 
@@ -76,8 +71,8 @@ func (q *query) choiceOf(filter mesh.Filter, states []string) show.Choice {
 		c.AddsMarked = hasMarked
 	case q.handle == "":
 		c.States = show.NotOK
-		c.AddsMarked = q.format != "json"                // which has marked_pairs
-		c.SkipsExcused = q.isBrief && q.format != "text" // which always sums them up
+		c.AddsMarked = true
+		c.SkipsExcused = !q.isFull && q.format != "text" // which always sums them up
 	}
 	return c
 }
@@ -170,8 +165,7 @@ func (s *Server) getMatrix(c echo.Context) error {
 		}
 		m = pastMatrix(view, found)
 	}
-	m.Choice, m.IsBrief, m.Agents = q.choice, q.isBrief, m.View.Agents()
-	m.HasFindingsColumn = q.isAboutFindings || q.isBrief
+	m.Choice, m.IsFull, m.Agents = q.choice, q.isFull, m.View.Agents()
 	if err := cmp.Or(chooseNodes(m, values), checkFamily(&m.Filter, m.View)); err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
@@ -182,6 +176,9 @@ func (s *Server) getMatrix(c echo.Context) error {
 	}
 	if IsAnonymous(c.Request()) {
 		m.Withhold()
+	}
+	if !m.HasFilter() {
+		m.AllPairsURL = allPairsURL(q.at)
 	}
 	h := c.Response().Header()
 	h.Set("Cache-Control", "no-store")
@@ -195,6 +192,15 @@ func (s *Server) getMatrix(c echo.Context) error {
 	}
 	h.Set("Content-Type", "application/json")
 	return m.WriteJSON(c.Response())
+}
+
+// allPairsURL returns the request for the whole list of paths at a moment, which is the zero time for now.
+func allPairsURL(at time.Time) string {
+	whole := "/api/v1/matrix?state=" + show.ListedStates
+	if at.IsZero() {
+		return whole
+	}
+	return whole + "&at=" + at.UTC().Format(time.RFC3339Nano)
 }
 
 // annotate adds what Kubernetes says of nodes and agents. An old copy is marked as such.

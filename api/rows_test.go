@@ -177,7 +177,7 @@ func TestASecondAddressUnderOneNameIsAConflict(t *testing.T) {
 	if status, body := postSigned(f, c, keys, c.row(first, nil)); status != 200 {
 		t.Errorf("the first address is locked out: %d %s", status, body)
 	}
-	_, matrix := f.get("/api/v1/matrix")
+	_, matrix := f.get("/api/v1/matrix?detail=full")
 	mustContain(t, matrix, `"address_conflict":"10.244.9.9"`)
 	_, text := f.get("/api/v1/matrix?format=text")
 	mustContain(t, text, "address conflict: 10.244.1.2 and 10.244.9.9 report under the name agent-pod-1")

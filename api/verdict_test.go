@@ -66,7 +66,7 @@ func TestVerdict_IsTheSameInEveryAnswer(t *testing.T) {
 			f.matrix.SetAcceptance(mesh.Acceptance{ReloadNote: "typo\x1b"})
 			for _, path := range []string{"matrix", "matrix?source=node1&path=host-to-host", "overview"} {
 				m := f.decoded("/api/v1/" + path)
-				if m.State != "ok" || m.Verdict != tt.verdict || !slices.Contains(m.VerdictNotes, "typo\x1b") {
+				if m.State != tt.verdict || m.Verdict != tt.verdict || !slices.Contains(m.VerdictNotes, "typo\x1b") {
 					t.Errorf("%s: state %s, verdict %s, notes %q", path, m.State, m.Verdict, m.VerdictNotes)
 				}
 			}

@@ -767,8 +767,8 @@ func TestTheMatrixIsReadBack(t *testing.T) {
 	if _, _, err := post(t, c, at, nil, 1); err != nil {
 		t.Fatal(err)
 	}
-	m, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"all"}})
-	if err != nil || m.State != s.View().State().String() || len(m.Nodes) != 1 ||
+	m, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"all"}, "detail": {"full"}})
+	if err != nil || m.State != "unknown" || len(m.Nodes) != 1 ||
 		m.Nodes[0].Agents["pod"].State != "reporting" || m.Pairs == nil {
 		t.Errorf("%v %+v", err, m)
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Matrix is the answer of /api/v1/matrix.
+// Matrix is the answer of /api/v1/matrix. It has Nodes only with detail=full.
 type Matrix struct {
 	GeneratedAt time.Time         `json:"generated_at"`
 	State       string            `json:"state"`
@@ -18,7 +18,9 @@ type Matrix struct {
 	Paths       map[string]Counts `json:"paths"`
 	Pairs       []Pair            `json:"pairs"`
 	Findings    []json.RawMessage `json:"findings"`
-	// Verdict includes the findings, while State is that of the paths. Servers before 2.3.0 leave it empty.
+	// IsTruncated is set if Pairs has only the worst paths.
+	IsTruncated bool `json:"pairs_truncated,omitempty"`
+	// Verdict is the same as State.
 	Verdict        string   `json:"verdict,omitempty"`
 	VerdictSummary string   `json:"verdict_summary,omitempty"`
 	VerdictNotes   []string `json:"verdict_notes,omitempty"`

@@ -94,6 +94,6 @@ func (m *Matrix) textAbsences(w io.Writer) {
 	io.WriteString(w, "\n")
 	writeColumns(w, []int{24, 12, 24, 10}, rows)
 	if len(nodes) > most {
-		fmt.Fprintf(w, "… and %d more: format=json has them all\n", len(nodes)-most)
+		fmt.Fprintf(w, "… and %d more: /api/v1/overview has them all\n", len(nodes)-most)
 	}
 }

@@ -264,12 +264,12 @@ func (f *Frame) Zipped(have uint64) ([]byte, error) {
 
 // nowJSON is the part of a message that says how things stand and how fresh that is.
 func nowJSON(m *Matrix) []byte {
-	v, gaps := m.View, m.Coverage
+	v := m.View
 	j := &jsonBuf{}
 	j.raw(`"generated_at":`)
 	j.time(v.Generated)
-	j.members(mustJSON(m.Verdict.Fields()))
-	j.raw(`,"state":"` + gaps.Limit(v.State()).String() + `","agents":{"expected":`)
+	j.verdict(m.Verdict)
+	j.raw(`,"agents":{"expected":`)
 	expected, reporting, oldest := 0, 0, time.Time{}
 	for i := range v.Len() {
 		state, at := v.Reported(i)
@@ -288,16 +288,16 @@ func nowJSON(m *Matrix) []byte {
 	j.int(reporting)
 	j.raw(`,"oldest_report":`)
 	j.time(oldest)
-	j.raw(`},"paths":{`)
-	j.counts(v)
 	j.raw("}")
-	j.coverage(gaps)
+	j.paths(v)
+	j.coverage(m.Coverage)
 	j.acceptedEntries(v)
 	return j.b
 }
 
-// counts writes how many paths of each kind are in each state.
-func (j *jsonBuf) counts(v *mesh.View) {
+// paths writes how many paths of each kind are in each state, and how many of the unknown ones are excused.
+func (j *jsonBuf) paths(v *mesh.View) {
+	j.raw(`,"paths":{`)
 	for k, counts := range v.Counts() {
 		if k > 0 {
 			j.raw(",")
@@ -311,6 +311,11 @@ func (j *jsonBuf) counts(v *mesh.View) {
 		}
 		j.acceptedCounts(v.AcceptedCounts()[k])
 		j.raw("}")
+	}
+	j.raw("}")
+	if n := v.CountExcused(); n > 0 {
+		j.raw(`,"excused_paths":`)
+		j.int(n)
 	}
 }
 

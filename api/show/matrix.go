@@ -22,11 +22,12 @@ type Matrix struct {
 	Agents []mesh.AgentView
 	// Choice says which paths and findings are listed.
 	Choice
-	// IsBrief leaves out the agents, and all else that grows with a healthy mesh.
-	IsBrief bool
-	// HasFindingsColumn adds a column to CSV. Readers of the released header expect a fixed number of fields.
-	HasFindingsColumn bool
-	Findings          []diagnose.Finding
+	// IsFull adds whole findings, which hold evidence and settings of nodes. JSON also gains the agents, and all else
+	// that grows with a healthy mesh.
+	IsFull bool
+	// AllPairsURL, unless it is "", bounds the paths in JSON to MaxPairs. It is where a client gets them all.
+	AllPairsURL string
+	Findings    []diagnose.Finding
 	// Verdict and Marks are those of the whole mesh, whatever the Choice.
 	Verdict verdict.Verdict
 	Marks   verdict.Marks

@@ -22,6 +22,12 @@ type Choice struct {
 	FindingIDs []string
 }
 
+// HasFilter reports whether the client has chosen anything.
+func (c *Choice) HasFilter() bool {
+	hasEnds := c.Node != "" || c.Source != "" || c.Destination != ""
+	return hasEnds || c.HasState || c.Kinds != 0 || c.Families != 0 || c.FindingIDs != nil
+}
+
 // chooser lists the paths of a Choice in one view.
 type chooser struct {
 	view *mesh.View
@@ -86,6 +92,44 @@ func (c chooser) inState(s probe.State) (chooser, bool) {
 	c.addsMarked = false
 	c.sel.States = mesh.WantState(s)
 	return c, true
+}
+
+// inGroup yields a chooser for each state that occurs in a group of paths, the worst first. The choosers of the
+// accepted and the excused paths also have judged ones.
+func (c chooser) inGroup(group pathGroup) iter.Seq[chooser] {
+	counts := c.view.Counts()
+	if group == acceptedPaths {
+		counts = c.view.AcceptedCounts()
+	}
+	return func(yield func(chooser) bool) {
+		for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
+			occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
+			narrowed, isWanted := c.inState(state)
+			narrowed.sel.SkipsAccepted = group != acceptedPaths
+			narrowed.sel.SkipsExcused = group != excusedPaths
+			if occurs && isWanted && !yield(narrowed) {
+				return
+			}
+		}
+	}
+}
+
+// worstFirst is refs in the order of the groups, and in each from failing to ok.
+func (c chooser) worstFirst() iter.Seq[mesh.Ref] {
+	return func(yield func(mesh.Ref) bool) {
+		for group := range pathGroups {
+			if group == excusedPaths && (c.sel.SkipsExcused || c.view.CountExcused() == 0) {
+				continue
+			}
+			for narrowed := range c.inGroup(group) {
+				for ref := range narrowed.refs() {
+					if groupOf(c.view, ref) == group && !yield(ref) {
+						return
+					}
+				}
+			}
+		}
+	}
 }
 
 // folded is refs by name, as mesh.View.FoldedByName folds them.

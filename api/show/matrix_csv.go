@@ -19,25 +19,19 @@ func csvHeader() []string {
 			out = append(out, k.String()+"_"+column)
 		}
 	}
-	return append(out, "mtu_max_bytes", "udp_bad_flows", "accepted")
+	return append(out, "mtu_max_bytes", "udp_bad_flows", "accepted", "findings")
 }
 
 // WriteCSV writes a line for each path, with a header. Unknown figures are empty. Every field is a
 // checked name, a word or ID of ours or a number that is not negative, so none reads as a formula.
 func (m *Matrix) WriteCSV(out io.Writer) error {
 	w := csv.NewWriter(out)
-	header := csvHeader()
-	if m.HasFindingsColumn {
-		header = append(header, "findings")
-	}
-	w.Write(header)
+	w.Write(csvHeader())
 	fields := make([]string, 0, 40)
 	for ref := range m.newChooser(true).refs() {
 		p := m.View.Path(ref)
 		fields = csvLine(fields[:0], &p)
-		if m.HasFindingsColumn {
-			fields = append(fields, strings.Join(m.Marks.Faults(&p), " "))
-		}
+		fields = append(fields, strings.Join(m.Marks.Faults(&p), " "))
 		if w.Write(fields) != nil {
 			return nil // a reader who went away needs no error
 		}

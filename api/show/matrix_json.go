@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
 	"math/bits"
 	"slices"
 	"strconv"
@@ -16,39 +15,31 @@ import (
 	"netchecker/probe"
 )
 
-// maxMarkedPairs bounds marked_pairs. It has room for all paths of a node in the largest cluster. Light loss everywhere
-// marks 100 million, which a client must ask for with state=marked.
-const maxMarkedPairs = 50_000
+// MaxPairs bounds the paths of an answer without a filter, to about 100 kB. One fault can affect 100 million.
+const MaxPairs = 200
 
 // WriteJSON writes the matrix with the keys of the contract.
 func (m *Matrix) WriteJSON(w io.Writer) error {
 	j := &jsonBuf{b: make([]byte, 0, chunk+chunk/4), out: w}
 	j.raw(`{"generated_at":`)
 	j.time(m.View.Generated)
-	j.members(mustJSON(m.Verdict.Fields()))
-	j.raw(`,"state":"` + m.Coverage.Limit(m.View.State()).String() + `"`)
-	if !m.IsBrief {
-		j.raw(`,"nodes":[`)
-		m.nodesJSON(j)
-		j.raw("]")
-	}
-	j.raw(`,"paths":{`)
-	j.counts(m.View)
-	j.raw("}")
-	m.pairs(j)
-	j.raw(`,"findings":`)
-	if m.IsBrief {
+	j.verdict(m.Verdict)
+	j.paths(m.View)
+	if !m.IsFull {
+		j.raw(`,"findings":`)
 		j.b = append(j.b, mustJSON(m.briefFindings())...)
 	} else if err := m.details(j); err != nil {
 		return err
 	}
+	m.pairs(j)
 	j.raw("}\n")
 	j.flush(true)
 	return nil // a reader who went away needs no error
 }
 
-// details writes the whole findings, and the members that follow them.
+// details writes the whole findings, the agents, and the other members that a short answer lacks.
 func (m *Matrix) details(j *jsonBuf) error {
+	j.raw(`,"findings":`)
 	if err := j.findings(m.listedFindings()); err != nil {
 		return err
 	}
@@ -60,6 +51,9 @@ func (m *Matrix) details(j *jsonBuf) error {
 	}
 	j.coverage(m.Coverage)
 	j.acceptedEntries(m.View)
+	j.raw(`,"nodes":[`)
+	m.nodesJSON(j)
+	j.raw("]")
 	return nil
 }
 
@@ -221,27 +215,22 @@ func (j *jsonBuf) service(s *probe.Service, at time.Time, isAccepted bool) {
 	j.raw("}")
 }
 
-// pairs writes the chosen paths, and the marked ones. Only a state that the client has named narrows these.
+// pairs writes the chosen paths. A bounded list has the worst first, and says if it is cut.
 func (m *Matrix) pairs(j *jsonBuf) {
-	c := m.newChooser(false)
-	m.listPairs(j, `,"pairs":`, c, math.MaxInt)
-	if !m.HasState || m.AddsMarked {
-		c.sel.States = 0
+	c, isBounded := m.newChooser(false), m.AllPairsURL != ""
+	refs := c.refs()
+	if isBounded {
+		refs = c.worstFirst()
 	}
-	c.isOnlyMarked, c.addsMarked = true, false
-	if isWhole := m.listPairs(j, `,"marked_pairs":`, c, maxMarkedPairs); !isWhole {
-		j.raw(`,"marked_pairs_truncated":true`)
-	}
-}
-
-// listPairs writes a member with at most so many paths.
-func (m *Matrix) listPairs(j *jsonBuf, key string, c chooser, most int) (isWhole bool) {
-	j.raw(key + "[")
-	defer j.raw("]")
+	j.raw(`,"pairs":[`)
 	n := 0
-	for ref := range c.refs() {
-		if n == most || !j.flush(false) {
-			return false
+	for ref := range refs {
+		if isBounded && n == MaxPairs {
+			j.raw(`],"pairs_truncated":true,"all_pairs_url":"` + m.AllPairsURL + `"`) // a URL has nothing to quote
+			return
+		}
+		if !j.flush(false) {
+			return
 		}
 		if n > 0 {
 			j.raw(",")
@@ -249,7 +238,7 @@ func (m *Matrix) listPairs(j *jsonBuf, key string, c chooser, most int) (isWhole
 		n++
 		j.pair(m.View, ref, m.Marks)
 	}
-	return true
+	j.raw("]")
 }
 
 func (j *jsonBuf) pair(v *mesh.View, ref mesh.Ref, marks verdict.Marks) {
@@ -298,8 +287,7 @@ func isRTTStale(state probe.State, loss probe.Loss) bool {
 
 // probes writes what each probe of a path says.
 func (j *jsonBuf) probes(p *mesh.Path) {
-	probes := p.Measured()
-	probes[probe.MTU].MaxBytes = currentProbes(p)[probe.MTU].MaxBytes
+	probes := currentProbes(p)
 	j.raw(`{"udp":`)
 	j.probe(&probes[probe.UDP])
 	j.raw(`,"mtu":`)
@@ -319,9 +307,7 @@ func (j *jsonBuf) probe(s *probe.Status) {
 	j.loss(`,"loss":`, s.Loss)
 	j.loss(`,"forward_loss":`, s.Forward)
 	j.loss(`,"return_loss":`, s.Return)
-	if s.RTT > 0 && isRTTStale(s.State, s.Loss) {
-		j.raw(`,"rtt_ms":null`) // releases have the key here
-	} else if s.RTT > 0 {
+	if s.RTT > 0 {
 		j.raw(`,"rtt_ms":`)
 		j.millis(s.RTT)
 	}

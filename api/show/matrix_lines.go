@@ -17,11 +17,11 @@ import (
 // of its paths is one line. Excused paths follow only if a state or a single pair was asked for.
 func (m *Matrix) textPaths(w io.Writer) {
 	l := &pathLines{m: m, chooser: m.newChooser(true), hasIPv6: m.View.HasFamily(mesh.IPv6)}
-	l.list(m.View.Counts(), judgedPaths)
-	l.list(m.View.AcceptedCounts(), acceptedPaths)
+	l.list(judgedPaths)
+	l.list(acceptedPaths)
 	unlisted := m.View.CountExcused()
 	if unlisted > 0 && (m.Filter.States != NotOK || m.Filter.Source != "" && m.Filter.Destination != "") {
-		l.list(m.View.Counts(), excusedPaths)
+		l.list(excusedPaths)
 		unlisted = 0
 	}
 	switch {
@@ -72,14 +72,11 @@ type pathLines struct {
 }
 
 // list adds the paths of a group.
-func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, group pathGroup) {
-	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
-		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
-		c, isWanted := l.chooser.inState(state)
-		if l.isFull || !occurs || !isWanted {
-			continue
+func (l *pathLines) list(group pathGroup) {
+	for c := range l.chooser.inGroup(group) {
+		if l.isFull {
+			return
 		}
-		c.sel.SkipsAccepted, c.sel.SkipsExcused = group != acceptedPaths, group != excusedPaths
 		for ref, count := range c.folded() {
 			if groupOf(l.m.View, ref) != group {
 				continue

@@ -40,9 +40,7 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	} else {
 		m.textMarks(w)
 	}
-	if !m.IsBrief {
-		m.textAgents(w)
-	}
+	m.textAgents(w)
 	m.textPaths(w)
 	m.textAbsences(w)
 	if m.Verdict.IsFault() {

@@ -1,13 +1,18 @@
 package show
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
 
 	"netchecker/api/verdict"
 )
+
+// verdict writes its keys as members of an object, after a comma.
+func (j *jsonBuf) verdict(v verdict.Verdict) {
+	j.raw(`,"state":"` + v.State.String() + `"`)
+	j.members(mustJSON(v.Fields()))
+}
 
 // textVerdict writes the verdict's summary unless a listed finding has it, the findings and the verdict's notes.
 func (m *Matrix) textVerdict(w io.Writer) {
@@ -23,8 +28,12 @@ func (m *Matrix) textVerdict(w io.Writer) {
 	for i := range findings {
 		f := &findings[i]
 		hasSteps = hasSteps || len(f.Remedy) > 0
-		fmt.Fprintf(w, "%s: %s (finding %s)\n", f.Label(), printable(cmp.Or(f.Title, f.Summary)), printable(f.ID))
-		if rest := strings.TrimSpace(f.Detail + " " + f.Remediation); rest != "" {
+		title, rest := verdict.Title(f), f.Detail+" "+f.Remediation
+		if m.IsFull && f.Title == "" {
+			title = f.Summary
+		}
+		fmt.Fprintf(w, "%s: %s (finding %s)\n", f.Label(), printable(title), printable(f.ID))
+		if rest = strings.TrimSpace(rest); m.IsFull && rest != "" {
 			fmt.Fprintf(w, "  %s\n", printable(rest))
 		}
 	}

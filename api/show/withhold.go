@@ -13,7 +13,6 @@ import (
 func (m *Matrix) Withhold() {
 	m.isWithheld = true
 	m.Findings = verdict.Briefs(m.Findings)
-	m.Verdict = m.Verdict.Brief()
 }
 
 // checksOf returns the results of an agent's application checks, as far as the client may read them.

@@ -16,6 +16,12 @@ func ParseState(text string) (string, error) {
 // Marked is the state, as the matrix takes it, of the paths that a warning or a critical finding is about.
 const Marked = "marked"
 
+// ListedStates chooses all paths that the matrix lists by default, and the excused ones, without a bound.
+const ListedStates = "failing,degraded,unknown," + Marked
+
+// ParseDetail reads the matrix's level of detail.
+func ParseDetail(text string) (string, error) { return parse.Choice(text, "full", "pairs") }
+
 // ParseMatrixState is ParseState, and also reads Marked.
 func ParseMatrixState(text string) (string, error) {
 	return parse.Choice(text, "all", "ok", "degraded", "failing", "unknown", Marked)

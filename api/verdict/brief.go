@@ -31,11 +31,3 @@ func Briefs(findings []diagnose.Finding) []diagnose.Finding {
 	}
 	return briefs
 }
-
-// Brief returns the verdict without the detail of the finding that it quotes.
-func (v Verdict) Brief() Verdict {
-	if v.Reason == ByFinding {
-		v.Summary = v.Headline
-	}
-	return v
-}

@@ -2,13 +2,13 @@ package verdict
 
 import "netchecker/probe"
 
-// Fields are the keys that a verdict adds to the matrix and the overview. Servers before 2.3.0 send no Summary.
+// Fields are the keys that a verdict adds to the matrix and the overview.
 type Fields struct {
 	State   string   `json:"verdict"`
 	Reason  Reason   `json:"verdict_reason,omitempty"`
 	Summary string   `json:"verdict_summary"`
 	Notes   []string `json:"verdict_notes"`
-	// Headline is "" without a fault, and from servers up to 2.3.0.
+	// Headline is "" without a fault.
 	Headline string `json:"verdict_headline,omitempty"`
 }
 

@@ -20,6 +20,7 @@ type Verdict struct {
 	State  probe.State
 	Reason Reason
 	// Summary gives the reason in one line. If the state is ok, it says what was judged and what was left out.
+	// Anybody may read a verdict, so it has only the title of a finding.
 	Summary string
 	// Notes are sentences about what an operator should know, although it does not change the state.
 	Notes []string
@@ -108,7 +109,7 @@ func worstFinding(findings []diagnose.Finding) (worst *diagnose.Finding) {
 // fault describes the input that has set the state. A finding comes first, because it names the place and the cause.
 func (in *Input) fault(state probe.State) (Reason, string) {
 	if f := worstFinding(in.Findings); f != nil && in.accountsFor(f, state) {
-		return ByFinding, f.Summary
+		return ByFinding, Title(f)
 	}
 	if in.PathState == state {
 		return ByPaths, fmt.Sprintf("%s failing, %d degraded, of %d",

@@ -194,7 +194,7 @@ func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
 	})
 	defer stop()
 	worked, failed := seenPaths{}, seenPaths{}
-	get(t, "http://"+at+"/api/v1/matrix?state=ok", func(_ int, body []byte) bool {
+	get(t, "http://"+at+"/api/v1/matrix?state=ok&detail=full", func(_ int, body []byte) bool {
 		worked.add(body)
 		return len(worked) == 12 && strings.Contains(string(body), `"kind":"udp"`)
 	})

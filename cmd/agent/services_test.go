@@ -21,7 +21,7 @@ import (
 // whatever order.
 func (m *trusted) asks(number byte, want ...string) {
 	m.t.Helper()
-	get(m.t, "http://"+m.endpoint(number)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	get(m.t, "http://"+m.endpoint(number)+"/api/v1/matrix?detail=full", func(_ int, body []byte) bool {
 		var matrix struct {
 			Nodes []struct {
 				Agents map[string]struct{ Services []struct{ Name string } }
@@ -87,7 +87,7 @@ func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
 	})
 	m.agent(0, nil)
 	m.agent(1, func(c *agent.Config) { c.ServicesAllow = []netip.Prefix{netip.PrefixFrom(m.lo.Addr(8), 32)} })
-	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix?detail=full", func(_ int, body []byte) bool {
 		var matrix struct {
 			Nodes []struct {
 				Agents map[string]struct {

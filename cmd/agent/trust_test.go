@@ -281,7 +281,7 @@ func TestAnAgentThatLeavesTellsAServerThatHasJustRestarted(t *testing.T) {
 	stopServer()
 	m.server(8, nil)
 	stopAgent()
-	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix?detail=full", func(_ int, body []byte) bool {
 		return strings.Contains(string(body), `"state":"left"`)
 	})
 }

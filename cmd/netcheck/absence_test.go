@@ -21,7 +21,6 @@ func TestCommands_NameAnAbsentNode(t *testing.T) {
 	w.says("check", 0, "ok: 12 paths between 2 nodes; 18 more are unknown; joining: node3")
 	w.says("check --wait 1ms", 0, "joining: node3")
 	w.says("check --nodes 3", 1, "2 nodes report, 3 are asked for; joining: node3")
-	w.says("check --server "+w.asReleased(), 0, "ok: 12 paths between 2 nodes")
 	w.says("pairs", 0, "not listed: 18 unknown paths")
 	w.says("pairs --state unknown", 0, "unknown (excused) node1 node3")
 	w.says("explain node3", 0,
@@ -33,7 +32,11 @@ func TestCommands_NameAnAbsentNode(t *testing.T) {
 
 func TestCheck_WaitsOnlyForTheFirstJoiningNodes(t *testing.T) {
 	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/api/v1/overview" {
+			http.NotFound(w, r)
+			return
+		}
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"verdict":"ok","verdict_summary":"answer %d.",`+
 			`"absent_nodes":[{"name":"node%[1]d","phase":"joining"},{"name":"other","phase":"maintenance"}]}`,

@@ -55,7 +55,7 @@ func entryComment(f *diagnose.Finding, hasEntries bool) string {
 	case !hasEntries:
 		return "A fault that comes and goes, or has no pattern, gets no entry: that would accept a worse outage too."
 	case f.Extent == nil:
-		return "The server is older than 2.3.0 and reads no limits, so these entries accept worse faults too."
+		return "The finding has no recorded extent, so these entries have no limits and accept worse faults too."
 	case f.Accepted != nil:
 		return fmt.Sprintf("Remove entry %d when you add these.", f.Accepted.Number)
 	}

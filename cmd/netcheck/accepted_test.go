@@ -44,7 +44,7 @@ func TestFindings_PrintsAnEntryThatAccepts(t *testing.T) {
 		{"findings --accept", "no finding to accept"},
 		{"matrix", "OK  "},
 		{"matrix", " aa.."},
-		{"matrix -o csv", ",true\n"},
+		{"matrix -o csv", ",true,\n"},
 		{"pairs", "failing (accepted)"},
 	} {
 		if status, out := w.types(strings.Fields(tt[0])...); status != 0 || !strings.Contains(out, tt[1]) {

@@ -46,8 +46,8 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				}
 				w.matrix.SetRoster(registry.Roster(), w.now)
 			}},
-		{"no row has come", 1, "cannot tell: 30 of 30 paths are unknown", func(*world) {}},
-		{"no report has come", 1, "cannot tell: the server started 1 s ago", func(w *world) {
+		{"no row has come", 1, "unknown: 30 of 30 paths are unknown", func(*world) {}},
+		{"no report has come", 1, "unknown: the server started 1 s ago", func(w *world) {
 			for _, a := range w.agents {
 				if err := w.store.Delete(t.Context(), a.Name); err != nil {
 					t.Fatal(err)
@@ -68,7 +68,7 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				report(w, epoch, 0, 1, 2, 3, 4, 5)
 			}},
 		{"paths fail", 2, "failing: ", func(w *world) { w.pass(true) }},
-		{"a finding is open", 2, "failing: DNS", func(w *world) {
+		{"a finding is open", 2, "degraded: DNS", func(w *world) {
 			w.open = []diagnose.Finding{{Severity: causes.Warning, Summary: "DNS"}}
 			w.pass(false)
 		}},
@@ -90,8 +90,6 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				!strings.HasPrefix(out, c.says) {
 				t.Errorf("the server answers %d, netcheck exits with %d: %s", res.StatusCode, status, fmt.Sprint(out))
 			}
-			_, summary, _ := strings.Cut(strings.TrimSpace(out), ": ")
-			w.says("check --server "+w.asReleased(), c.status, summary)
 		})
 	}
 }

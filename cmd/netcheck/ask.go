@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"netchecker/mesh/kube/forward"
@@ -27,6 +28,9 @@ type asker struct {
 	// tunnel is the way to a server in a cluster; nil where there is a URL.
 	tunnel   *forward.Tunnel
 	progress *progress
+	// warnings is nil where the server's version is not checked.
+	warnings     io.Writer
+	versionCheck sync.Once
 }
 
 // close ends what is open.
@@ -79,7 +83,11 @@ func (s *asker) ask(
 	}
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if err := s.fetch(ctx, method, within, path, query, to); err != nil {
+	err := s.fetch(ctx, method, within, path, query, to)
+	if _, isRefused := errors.AsType[*refusal](err); s.warnings != nil && (err == nil || isRefused) {
+		s.versionCheck.Do(func() { s.warnOfOtherVersion(ctx) })
+	}
+	if err != nil {
 		return harmlessError{err}
 	}
 	return nil
@@ -158,7 +166,6 @@ const serverHint = "; name the server with --server or NETCHECKER_SERVER"
 // refusal is an answer with another status than 200.
 type refusal struct {
 	status int
-	body   []byte
 	text   string
 }
 
@@ -166,7 +173,7 @@ func (r *refusal) Error() string { return r.text }
 
 func (s *asker) refused(answer *http.Response) error {
 	reason, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<20)) // the status is worth telling without it
-	r := &refusal{status: answer.StatusCode, body: reason}
+	r := &refusal{status: answer.StatusCode}
 	var told struct{ Error string }
 	switch {
 	case answer.StatusCode == http.StatusUnauthorized:
@@ -174,10 +181,6 @@ func (s *asker) refused(answer *http.Response) error {
 			s.asked(), clean(answer.Status))
 	case json.Unmarshal(reason, &told) == nil && told.Error != "":
 		r.text = fmt.Sprintf("%s: %s", s.asked(), clean(told.Error))
-		// netcheck sends only the parameters and states that a server of its own release takes.
-		if strings.HasPrefix(told.Error, `parameter "`) || strings.HasPrefix(told.Error, `state "`) {
-			r.text += "; the server is older than netcheck"
-		}
 	default:
 		r.text = fmt.Sprintf("%s: %s: %s", s.asked(), clean(answer.Status), short(string(reason)))
 	}

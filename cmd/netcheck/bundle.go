@@ -136,12 +136,12 @@ func (b *bundle) gather(ctx context.Context, list []diagnose.Finding, answer str
 	b.add("findings.txt", text.String())
 	b.add("findings.json", answer)
 	at := momentOf(list)
-	b.ask(ctx, "matrix.txt", "/api/v1/matrix", queryOf("format", "text", "at", at))
+	b.ask(ctx, "matrix.txt", "/api/v1/matrix", queryOf("format", "text", "detail", "full", "at", at))
 	for _, node := range nodesOf(list) {
 		b.explain(ctx, node)
 	}
 	b.ask(ctx, "history.json", "/api/v1/history", url.Values{"since": {b.since}, "limit": {strconv.Itoa(pageLimit)}})
-	b.ask(ctx, "paths.json", "/api/v1/matrix", queryOf("at", at))
+	b.ask(ctx, "paths.json", "/api/v1/matrix", unbounded(queryOf("detail", "full", "at", at)))
 }
 
 // momentOf is the time of the matrix that shows one finding: now where it is open, else halfway through it.

@@ -39,7 +39,7 @@ func newCheck(s *asker, o *output) *cobra.Command {
 		Long: `Exits with 0 when every path is ok and no finding is worse than an info, with 2 when a path is failing
 or degraded or such a finding is open or an agent's report is missing, and with 1 when it cannot tell: the server
 does not answer, it has just started, paths are unknown, a network, a node or DNS is not watched, or fewer nodes
-report than --nodes asks for. It prints one line that says which, and the verdict's notes on standard error. The
+report than --nodes asks for. It prints one line that begins with the verdict, and notes on standard error. The
 paths of agents that shut down cleanly, and of nodes that are joining, in maintenance or leaving, are counted as
 unknown, but do not change the exit status. The line names such nodes, and --nodes does not count them. --wait also
 waits for the nodes that are joining when all others are first well; if they outlast it, the exit status is still 0.`,
@@ -80,16 +80,12 @@ func exitCodeOf(v verdict.Verdict) exitCode {
 	return unclear
 }
 
-// state names an exit status in JSON and CSV.
-func (c exitCode) state() string {
-	return [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[c]
-}
-
-func verdictLine(v verdict.Verdict) string { return exitCodeOf(v).Error() + ": " + v.Line() }
+// verdictLine begins with the verdict, which is the word that scripts read.
+func verdictLine(v verdict.Verdict) string { return v.State.String() + ": " + v.Line() }
 
 // checkResult is a verdict as check and clusters print it.
 type checkResult struct {
-	// State follows the exit status, so it is failing where Verdict is degraded.
+	// State and Verdict are the same.
 	State   string   `json:"state"`
 	Summary string   `json:"summary"`
 	Verdict string   `json:"verdict"`
@@ -99,7 +95,7 @@ type checkResult struct {
 }
 
 func checkResultOf(v verdict.Verdict) checkResult {
-	return checkResult{exitCodeOf(v).state(), v.Summary, v.State.String(), v.Notes, v.Headline}
+	return checkResult{v.State.String(), v.Summary, v.State.String(), v.Notes, v.Headline}
 }
 
 // printVerdict keeps the notes out of the line and the CSV, which scripts read.

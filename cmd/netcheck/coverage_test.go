@@ -20,9 +20,9 @@ func TestCheck_IsNotOKWhileCoverageIsIncomplete(t *testing.T) {
 		state, text string
 	}{
 		"blocking": {coverage.Report{State: coverage.Incomplete, Gaps: []coverage.Gap{blocking, shown}}, false,
-			1, 500, "cannot tell: No host agent. Label it.\n", "unknown", "NOT WATCHED  No host agent.\n  Label it.\n"},
+			1, 500, "unknown: No host agent. Label it.\n", "unknown", "NOT WATCHED  No host agent.\n  Label it.\n"},
 		"pending": {coverage.Report{State: coverage.Pending}, false,
-			1, 500, "cannot tell: not all networks", "unknown", "UNKNOWN  "},
+			1, 500, "unknown: not all networks", "unknown", "UNKNOWN  "},
 		"shown only": {coverage.Report{State: coverage.Complete, Gaps: []coverage.Gap{shown}}, false,
 			0, 200, "ok: 30 paths between 3 nodes\n", "ok", "LIMITED  No Events.\n  Allow them.\n"},
 		"a fault comes first": {coverage.Report{State: coverage.Incomplete, Gaps: []coverage.Gap{blocking}}, true,
@@ -44,8 +44,8 @@ func TestCheck_IsNotOKWhileCoverageIsIncomplete(t *testing.T) {
 		if _, out := w.types("matrix"); !strings.Contains(out, tt.text) {
 			t.Errorf("%s: the matrix lacks %q:\n%s", name, tt.text, out)
 		}
-		_, out := w.types("matrix", "-o", "json")
-		if out = strings.Join(strings.Fields(out), ""); !strings.Contains(out, `"state":"`+tt.state+`","nodes"`) ||
+		_, out := w.types("matrix", "-o", "json", "--detail", "full")
+		if out = strings.Join(strings.Fields(out), ""); !strings.Contains(out, `"state":"`+tt.state+`","verdict"`) ||
 			!strings.Contains(out, `"coverage":{"state":"`+string(tt.report.State)) {
 			t.Errorf("%s: want state %s and coverage %s:\n%s", name, tt.state, tt.report.State, out)
 		}

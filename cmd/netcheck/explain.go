@@ -210,7 +210,7 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 		}
 		b.WriteByte('\n')
 		for _, name := range probeNames {
-			result := currentProbe(p, name)
+			result := p.Probes[name]
 			line := fmt.Sprintf("    %-5s %-9s %s", name, result.State, probeText(&result))
 			b.WriteString(strings.TrimRight(line, " ") + "\n")
 		}

@@ -43,7 +43,7 @@ func findingText(f *diagnose.Finding, now time.Time, extent string) string {
 	return layOut(f, now, extent)
 }
 
-// layOut says what is broken, whom it affects and what to do, and then gives the evidence. Older servers send no title.
+// layOut says what is broken, whom it affects and what to do, and then gives the evidence.
 func layOut(f *diagnose.Finding, now time.Time, extent string) string {
 	age, period := "for "+ago(now.Sub(f.Since)), "Since "+moment(f.Since)
 	if f.ClosedAt != nil {
@@ -117,15 +117,11 @@ func chosenFirewalls(extent string) []firewall.Owner {
 	return slices.DeleteFunc(firewall.Owners(), func(o firewall.Owner) bool { return string(o) != extent })
 }
 
-// stepsText adds the commands of the chosen firewalls. A server of 2.3.0 sends these as alternatives.
+// stepsText adds the commands of the chosen firewalls.
 func stepsText(steps []causes.Step, chosen []firewall.Owner) string {
 	const indent = "    "
-	isForAnother := func(s causes.Step) bool {
-		owner := firewall.Owner(s.If)
-		return len(chosen) > 0 && slices.Contains(firewall.Owners(), owner) && !slices.Contains(chosen, owner)
-	}
 	var text strings.Builder
-	text.WriteString(show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent))
+	text.WriteString(show.Steps(steps, indent))
 	for _, s := range steps {
 		traffic, err := firewall.ParseTraffic(s.Traffic)
 		if err != nil {
@@ -141,7 +137,7 @@ func stepsText(steps []causes.Step, chosen []firewall.Owner) string {
 	return text.String()
 }
 
-// writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.
+// writeRemedy falls back on the two texts that a stored finding may have in place of steps.
 func writeRemedy(b *strings.Builder, f *diagnose.Finding, extent string) {
 	if len(f.Remedy) > 0 {
 		for line := range strings.SplitSeq(stepsText(withShortPlaces(f), chosenFirewalls(extent)), "\n") {
@@ -221,7 +217,7 @@ func hopText(h *walk.Hop) string {
 	return strings.TrimSpace(text)
 }
 
-// packetText says what became of the lost packets at a hop. Older servers tell only whether a hop is broken.
+// packetText says what became of the lost packets at a hop. A stored walk may have only the broken hop.
 func packetText(h *walk.Hop, hops []walk.Hop) string {
 	lost := 0
 	for i := range hops {

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -89,31 +86,7 @@ func (s *asker) findings(ctx context.Context, query url.Values, handles ...strin
 	}
 	list.Findings = make([]diagnose.Finding, 1)
 	err = s.read(ctx, "/api/v1/findings/"+handle, query, &list.Findings[0])
-	r, isRefused := errors.AsType[*refusal](err)
-	if isRefused && r.status == http.StatusNotFound && !bytes.HasPrefix(r.body, []byte(`{"error":"finding `)) {
-		list.Findings, err = s.searchFindings(ctx, query, handle)
-	}
 	return list, err
-}
-
-// searchFindings looks for a finding in the lists of a server up to 2.3.0, which has no route for one.
-func (s *asker) searchFindings(ctx context.Context, query url.Values, handle string) ([]diagnose.Finding, error) {
-	var list findingList
-	if err := s.read(ctx, "/api/v1/findings", query, &list); err != nil {
-		return nil, err
-	}
-	named, err := show.Named(list.Findings, handle)
-	if errors.Is(err, show.ErrNoFinding) && !query.Has("at") {
-		var closed findingList
-		if s.read(ctx, "/api/v1/findings", queryOf("since", "8760h"), &closed) == nil { // it may keep no history
-			named, err = show.Named(closed.Findings, handle)
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: finding %q: %w; the server is older than netcheck, and takes no label of an alert",
-			s.asked(), handle, err)
-	}
-	return named[:1], nil
 }
 
 // print gives the ages at a moment. It adds what a filter has left out, and the entries of the accepted findings that

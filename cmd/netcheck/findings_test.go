@@ -26,7 +26,7 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 		}, "on n seen outer route suspect fabric suspect arrival not reached delivery"},
 		"one hop": {[]walk.Hop{hop(walk.Fabric, walk.OK, walk.Unknown), hop(walk.Arrival, walk.Opaque, walk.Lost)},
 			"unknown fabric on n LOST HERE arrival"},
-		"an older server": {[]walk.Hop{hop(walk.Fabric, walk.OK, ""), hop(walk.Arrival, walk.Broken, "")},
+		"a stored walk": {[]walk.Hop{hop(walk.Fabric, walk.OK, ""), hop(walk.Arrival, walk.Broken, "")},
 			"unknown fabric on n LOST HERE arrival"},
 	} {
 		f := diagnose.Finding{
@@ -81,27 +81,16 @@ func TestFindingText_PutsTheStepsBeforeTheEvidence(t *testing.T) {
 	}
 }
 
-func TestFindingText_PrintsTheChosenFirewallOfAnOlderServer(t *testing.T) {
+func TestFindingText_PrintsEveryAlternativeOfAStoredFinding(t *testing.T) {
 	var f diagnose.Finding
 	for _, name := range []string{"flush", "ufw", "nftables"} {
 		f.Remedy = append(f.Remedy, causes.Step{If: name, Instruction: causes.Instruction{Command: "fix-" + name},
 			Keep: causes.Instruction{Command: "keep-" + name}})
 	}
 	commands := regexp.MustCompile(`(fix|keep|-)-\w+`)
-	for _, c := range []struct {
-		firewall string
-		closed   *time.Time
-		want     string
-	}{
-		{complete, nil, "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"},
-		{"nft", nil, "fix-flush keep-flush fix-nftables keep-nftables"},
-		{allFirewalls, nil, "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"},
-		{"ufw", new(epoch), "fix-flush keep-flush fix-ufw keep-ufw"},
-	} {
-		f.ClosedAt = c.closed
-		if got := findingText(&f, epoch, c.firewall); strings.Join(commands.FindAllString(got, -1), " ") != c.want {
-			t.Errorf("%q: want %s in\n%s", c.firewall, c.want, got)
-		}
+	const want = "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"
+	if got := findingText(&f, epoch, complete); strings.Join(commands.FindAllString(got, -1), " ") != want {
+		t.Errorf("want %s in\n%s", want, got)
 	}
 }
 

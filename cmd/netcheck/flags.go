@@ -52,8 +52,8 @@ func normalizeFlags(cmd *cobra.Command) {
 	}
 }
 
-// parameter is a flag that becomes a query parameter. It is read here and sent in the one form that servers of all
-// releases accept. Only nodes are left to the server, which knows them.
+// parameter is a flag that becomes a query parameter. It is read here and sent in its canonical form.
+// Only nodes are left to the server, which knows them.
 type parameter struct {
 	name  string
 	query url.Values
@@ -82,6 +82,7 @@ var parameterUsage = map[string]string{
 	"source":      "only paths from this `node`",
 	"destination": "only paths to this `node`",
 	"node":        "only what concerns this `node`",
+	"detail":      "`level` of detail: pairs, or full for whole findings and, in JSON, the agents and the coverage",
 	"finding":     "only the paths of this `finding`: its id, or the label finding of its alert",
 }
 
@@ -138,6 +139,8 @@ func (p *parameter) Set(text string) error {
 
 func (p *parameter) read(item string) (string, error) {
 	switch p.name {
+	case "detail":
+		return show.ParseDetail(item)
 	case "state":
 		if p.knowsMarks() {
 			return show.ParseMatrixState(item)

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -58,14 +55,14 @@ func TestPairs_ListsTheMarkedPaths(t *testing.T) {
 			t.Errorf("%s: status %d, want %d marked paths:\n%s", args, status, want, out)
 		}
 	}
-	w.says("pairs -o csv", 0, ",accepted ok,node1,node3,")
+	w.says("pairs -o csv", 0, ",accepted,findings ok,node1,node3,")
 	w.says("pairs -o csv --state marked", 0, ",accepted,findings ok,node1,node3,", ",,e905786b ")
 	w.says("pairs --source node3", 0, "note: the verdict is degraded: node3 loses 3 %")
 	w.says("pairs --finding ffff", 1, "no such finding")
 	w.says("history --state marked", 1, "want")
 	w.says("findings", 0, "explains 8 paths")
 	w.says("findings --node node1", 0, "no finding is about this node note: findings about other nodes: 1")
-	w.wantCheck("failing: node3 loses 3 %\n")
+	w.wantCheck("degraded: node3 loses 3 %\n")
 }
 
 func TestFindings_TakesAnIDOrTheLabelOfAnAlert(t *testing.T) {
@@ -115,28 +112,4 @@ func TestFindings_AtShowsTheTitleAndAgeOfThatMoment(t *testing.T) {
 	w.says("matrix --at 2026-01-01T00:00:07Z", 0, "warning: node3 loses 3 % (finding aaaa)")
 	w.says("history", 0, "began node3 loses 3 % (finding aaaa)")
 	w.says("history", 0, "ended eth0 of node3 counts errors (finding aaaa)")
-}
-
-func TestCommands_WorkWithAServerOf230(t *testing.T) {
-	const finding = `{"id":"e905786b","severity":"warning","title":"node3 loses 3 %","summary":"node3 loses 3 %. Act."}`
-	const verdict = `"verdict":"degraded","verdict_reason":"finding","verdict_summary":"node3 loses 3 %. Act.",`
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch path := strings.TrimPrefix(r.URL.Path, "/api/v1/"); {
-		case r.URL.Query().Has("node"):
-			http.Error(w, `{"error":"parameter \"node\": want one of at, since"}`, http.StatusBadRequest)
-		case path == "findings", path == "overview", path == "matrix":
-			fmt.Fprintf(w, `{%s"pairs":[],"marks":[{"fault":true,"includes_ok":true}],"findings":[%s]}`,
-				verdict, finding)
-		default:
-			http.NotFound(w, r)
-		}
-	}))
-	defer old.Close()
-	w := &world{t: t, url: old.URL, now: epoch}
-	w.wantCheck("failing: node3 loses 3 %\n")
-	w.says("findings e905", 0, "warning: node3 loses 3 %")
-	w.says("findings 7b6517b5", 1, "the server is older than netcheck, and takes no label of an alert")
-	w.says("findings --node node3", 1, "the server is older than netcheck")
-	w.says("pairs", 0, "note: the verdict is degraded")
-	w.says("pairs", 0, "this older server lists only with --state all")
 }

@@ -70,7 +70,7 @@ func rootAt(program string, getenv func(string) string, now func() time.Time) (r
 	o := &output{now: now}
 	s.flags(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		o.w = cmd.OutOrStdout()
+		o.w, s.warnings = cmd.OutOrStdout(), cmd.ErrOrStderr()
 		o.colour = terminal(o.w) && getenv("NO_COLOR") == "" && getenv("TERM") != "dumb"
 		if terminal(cmd.ErrOrStderr()) && getenv("TERM") != "dumb" {
 			s.progress = &progress{w: cmd.ErrOrStderr()}

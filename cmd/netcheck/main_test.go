@@ -318,12 +318,12 @@ func TestCheckEndsWithItsVerdict(t *testing.T) {
 	}{
 		{healed, "check", 0, "ok: 30 paths between 3 nodes\n"},
 		{healed, "check --nodes 3 --wait 1s", 0, "ok: "},
-		{healed, "check --nodes 4", 1, "cannot tell: 3 nodes report, 4 are asked for\n"},
+		{healed, "check --nodes 4", 1, "unknown: 3 nodes report, 4 are asked for\n"},
 		{broken, "check", 2, "failing: node3 does not forward"},
-		{empty, "check", 1, "cannot tell: 30 of 30 paths are unknown\n"},
+		{empty, "check", 1, "unknown: 30 of 30 paths are unknown\n"},
 		{info, "check", 0, "ok: "},
-		{warned, "check", 2, "failing: DNS fails?[31m\n"},
-		{healed, "check --server http://127.0.0.1:1", 1, "cannot tell: http://127.0.0.1:1: "},
+		{warned, "check", 2, "degraded: DNS fails?[31m\n"},
+		{healed, "check --server http://127.0.0.1:1", 1, "unknown: http://127.0.0.1:1: "},
 		{healed, "check --server example", 1, "netcheck: --server \"example\": want a URL"},
 		{healed, "check --server-ca /nowhere", 1, "netcheck: --server-ca: open /nowhere"},
 		{healed, "check --kubeconfig /nowhere", 1, "netcheck: kubeconfig \"/nowhere\": "},
@@ -373,7 +373,7 @@ func TestCheckWaitsForASilentServerNoLongerThanItIsTold(t *testing.T) {
 	w := &world{t: t, url: silent.URL}
 	for wait, want := range map[string]string{"1s": "2s", "3s": "3s"} {
 		status, out := w.types("check", "--wait", wait)
-		if status != 1 || out != "cannot tell: "+silent.URL+": no answer within "+want+"\n" {
+		if status != 1 || out != "unknown: "+silent.URL+": no answer within "+want+"\n" {
 			t.Errorf("--wait %s: status %d: %s", wait, status, out)
 		}
 	}

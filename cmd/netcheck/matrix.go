@@ -3,13 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"netchecker/api/client"
+	"netchecker/api/show"
+	"netchecker/cmd/internal/reply"
 )
 
 func newMatrix(s *asker, o *output) *cobra.Command {
@@ -22,7 +24,9 @@ a finding is about. With -o wide all paths; json and csv are as the server has t
 		Args: args(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch o.form {
-			case formJSON, formCSV:
+			case formJSON:
+				return raw(cmd.Context(), s, o, "/api/v1/matrix", unbounded(query))
+			case formCSV:
 				query.Set("format", o.form)
 				return raw(cmd.Context(), s, o, "/api/v1/matrix", query)
 			case formWide:
@@ -39,15 +43,29 @@ a finding is about. With -o wide all paths; json and csv are as the server has t
 		},
 	}
 	o.flags(cmd)
-	query = o.matrixParameters(s, cmd)
+	query = o.matrixParameters(s, cmd, "detail")
 	return cmd
 }
 
 // matrixParameters gives a command the flags that choose paths of the matrix.
-func (o *output) matrixParameters(s *asker, cmd *cobra.Command) url.Values {
-	query := o.parameters(cmd, "at", "state", "path", "family", "source", "destination", "node", "finding")
+func (o *output) matrixParameters(s *asker, cmd *cobra.Command, more ...string) url.Values {
+	names := []string{"at", "state", "path", "family", "source", "destination", "node", "finding"}
+	query := o.parameters(cmd, append(names, more...)...)
 	completeNodes(s, cmd, "source", "destination", "node")
 	return query
+}
+
+// choosesStates reports whether a query of the matrix replaces the default list of paths.
+func choosesStates(query url.Values) bool { return query.Has("state") || query.Has("finding") }
+
+// unbounded returns a query whose list of paths the server does not cut.
+func unbounded(query url.Values) url.Values {
+	if choosesStates(query) {
+		return query
+	}
+	whole := maps.Clone(query)
+	whole.Set("state", show.ListedStates)
+	return whole
 }
 
 // lines prints a text, coloured where somebody looks.
@@ -65,11 +83,10 @@ const completionTime = 5 * time.Second
 
 // nodeNames asks for the names of all nodes, for completion.
 func nodeNames(cmd *cobra.Command, s *asker) ([]string, cobra.ShellCompDirective) {
-	var m client.Matrix
+	var m reply.Overview
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionTime)
 	defer cancel()
-	query := url.Values{"state": {"failing"}, "path": {"host-to-host"}}
-	if s.open(cmd.Flags().Changed) != nil || s.read(ctx, "/api/v1/matrix", query, &m) != nil {
+	if s.open(cmd.Flags().Changed) != nil || s.read(ctx, "/api/v1/overview", nil, &m) != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp // a shell's line is no place for errors
 	}
 	var out []string

@@ -17,7 +17,8 @@ func TestNode2ComesBeforeNode10(t *testing.T) {
 	}
 	failing := func(from, to, path string) string { return pair("failing", from, to, path) }
 	answers := map[string]string{
-		"/api/v1/matrix": `{"nodes":[{"name":"node1"},{"name":"node10"},{"name":"node2"}],"pairs":[` +
+		"/api/v1/overview": `{"nodes":[{"name":"node1"},{"name":"node10"},{"name":"node2"}]}`,
+		"/api/v1/matrix": `{"pairs":[` +
 			strings.Join([]string{
 				failing("node10", "node1", "pod-to-pod"), failing("node2", "node10", "pod-to-pod"),
 				failing("node2", "node3",

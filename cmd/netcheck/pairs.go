@@ -13,16 +13,13 @@ import (
 	"netchecker/api/show"
 	"netchecker/api/verdict"
 	"netchecker/internal/plural"
+	"netchecker/probe"
 )
 
 // pairList is the part of /api/v1/matrix that lists paths.
 type pairList struct {
 	verdict.Fields
 	Pairs []client.Pair
-	// Marked is nil from servers up to 2.3.0, which have only Marks.
-	Marked      []client.Pair `json:"marked_pairs"`
-	IsTruncated bool          `json:"marked_pairs_truncated"`
-	Marks       verdict.Marks
 }
 
 func newPairs(s *asker, o *output) *cobra.Command {
@@ -33,10 +30,10 @@ func newPairs(s *asker, o *output) *cobra.Command {
 		Args:  args(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.form == formJSON {
-				return raw(cmd.Context(), s, o, "/api/v1/matrix", query)
+				return raw(cmd.Context(), s, o, "/api/v1/matrix", unbounded(query))
 			}
 			var list pairList
-			if err := s.read(cmd.Context(), "/api/v1/matrix", query, &list); err != nil {
+			if err := s.read(cmd.Context(), "/api/v1/matrix", unbounded(query), &list); err != nil {
 				return err
 			}
 			return list.print(o, cmd.ErrOrStderr(), query)
@@ -49,41 +46,17 @@ func newPairs(s *asker, o *output) *cobra.Command {
 
 // print writes the paths, and notes to standard error.
 func (l *pairList) print(o *output, stderr io.Writer, query url.Values) (err error) {
-	pairs, isDefault := l.Pairs, !query.Has("state") && !query.Has("finding")
-	for _, p := range l.Marked {
-		if isDefault && p.State == "ok" { // the others are among the pairs
-			pairs = append(pairs, p)
-		}
-	}
-	sortPairs(pairs)
-	isEmpty := !slices.ContainsFunc(pairs, func(p client.Pair) bool { return p.Reason == "" })
-	if o.form == formTable && isDefault {
-		err = printFolded(o, pairs, noPairs(query))
+	sortPairs(l.Pairs)
+	isEmpty := !slices.ContainsFunc(l.Pairs, func(p client.Pair) bool { return p.Reason == "" })
+	if o.form == formTable && !choosesStates(query) {
+		err = printFolded(o, l.Pairs, noPairs(query))
 	} else {
-		t := pairTable(o, pairs)
-		// Readers of the released CSV header expect a fixed number of fields.
-		if o.form == formWide || query.Has("finding") || slices.Contains(query["state"], show.Marked) {
-			addFindingsColumn(t, pairs)
-		}
-		err = t.print(o, noPairs(query))
+		err = pairTable(o, l.Pairs).print(o, noPairs(query))
 	}
-	l.printNotes(stderr, isDefault, isEmpty)
+	if v := l.Verdict(); isEmpty && v.State != probe.OK { // an empty list must not pass for a healthy network
+		fmt.Fprintf(stderr, "note: the verdict is %s: %s\n", v.State, short(v.Line()))
+	}
 	return err
-}
-
-// printNotes says what an empty or incomplete list must not be taken for.
-func (l *pairList) printNotes(stderr io.Writer, isDefault, isEmpty bool) {
-	if isEmpty && l.State != "" && l.State != "ok" {
-		fmt.Fprintf(stderr, "note: the verdict is %s: %s\n", clean(l.State), short(l.Verdict().Line()))
-	}
-	if isDefault && l.IsTruncated {
-		fmt.Fprintln(stderr, "note: findings mark more paths than these; --state marked lists them all")
-	}
-	marksOK := slices.ContainsFunc(l.Marks, func(m verdict.Mark) bool { return m.IsFault && m.IncludesOK })
-	if isDefault && l.Marked == nil && marksOK {
-		fmt.Fprintln(stderr, "note: a finding is about paths that are ok alone, which this older server lists only "+
-			"with --state all")
-	}
 }
 
 // printFolded prints the judged paths, and only the number of the excused ones, which would bury them.
@@ -125,11 +98,11 @@ var probeNames = [...]string{"udp", "mtu", "tcp", "icmp"}
 func pairTable(o *output, pairs []client.Pair) *table {
 	t := &table{plain: 11, header: []string{
 		"state", "from", "to", "path", "since", "udp", "mtu", "tcp", "icmp",
-		"lost there", "lost back", "rtt ms", "family", "max bytes", "flows", "error", "accepted",
+		"lost there", "lost back", "rtt ms", "family", "max bytes", "flows", "error", "accepted", "findings",
 	}}
 	for i := range pairs {
 		p := &pairs[i]
-		udp, mtu := currentProbe(p, "udp"), currentProbe(p, "mtu")
+		udp, mtu := p.Probes["udp"], p.Probes["mtu"]
 		row := []string{p.State, p.Source, p.Destination, p.Path, o.moment(p.Since)}
 		for _, name := range probeNames {
 			row = append(row, p.Probes[name].State)
@@ -147,7 +120,7 @@ func pairTable(o *output, pairs []client.Pair) *table {
 		if p.Reason != "" && o.form != formCSV {
 			row[0] += " (excused)"
 		}
-		t.rows = append(t.rows, row)
+		t.rows = append(t.rows, append(row, strings.Join(p.Findings, " ")))
 	}
 	if o.form == formTable { // the family takes the place of the round trip; wide and csv keep their order
 		for _, row := range append(t.rows, t.header) {
@@ -156,26 +129,6 @@ func pairTable(o *output, pairs []client.Pair) *table {
 		t.plain++
 	}
 	return t
-}
-
-// addFindingsColumn ends each row of a pairTable with the IDs of its path's findings.
-func addFindingsColumn(t *table, pairs []client.Pair) {
-	t.header = append(t.header, "findings")
-	for i := range pairs {
-		t.rows[i] = append(t.rows[i], strings.Join(pairs[i].Findings, " "))
-	}
-}
-
-// currentProbe returns a probe without the figures that servers up to 2.3.0 send from before its failure.
-func currentProbe(p *client.Pair, name string) client.Probe {
-	result := p.Probes[name]
-	if result.State == "failing" {
-		result.RTT = 0
-	}
-	if p.Probes["udp"].State == "failing" {
-		result.MaxBytes = 0
-	}
-	return result
 }
 
 // number writes a number; nothing for 0, which stands for what nobody measured.

@@ -25,24 +25,16 @@ const (
 // explainCluster prints the cluster's loss and latency around a moment, and its worst zones and nodes.
 func explainCluster(ctx context.Context, s *asker, o *output, query url.Values) error {
 	if o.form == formJSON {
-		return withProbesHint(raw(ctx, s, o, probesRoute, query))
+		return raw(ctx, s, o, probesRoute, query)
 	}
 	var p show.Probes
 	if err := s.read(ctx, probesRoute, query, &p); err != nil {
-		return withProbesHint(err)
+		return err
 	}
 	if o.form == formCSV {
 		return stepTable(&p).print(o, "")
 	}
 	return o.lines(probesText(&p) + rankingText("ZONES", p.Zones) + rankingText("NODES", p.Nodes))
-}
-
-// withProbesHint explains the answer of a server that lacks the route.
-func withProbesHint(err error) error {
-	if r, ok := errors.AsType[*refusal](err); ok && r.status == http.StatusNotFound {
-		return fmt.Errorf("loss and latency by minute need a server of release 2.2.0 or later with a history: %w", err)
-	}
-	return err
 }
 
 // explainProbesOnly prints the minutes around a moment that the server has refused to explain. They may exist although
@@ -65,8 +57,8 @@ func explainProbesOnly(ctx context.Context, s *asker, o *output, nodes []string,
 	return nil
 }
 
-// probesOf returns the minutes of nodes in the range that a parameter selects. They only add to an explanation, and
-// older servers have none, so it leaves out those that it cannot get.
+// probesOf returns the minutes of nodes in the range that a parameter selects. They only add to an explanation, so
+// it leaves out those that it cannot get.
 func (s *asker) probesOf(ctx context.Context, nodes []string, parameter, value string) (list []show.Probes) {
 	for _, node := range nodes {
 		var p show.Probes

@@ -58,7 +58,7 @@ func TestExplain_WorksWithoutProbeHistory(t *testing.T) {
 	w := newWorld(t)
 	w.pass(false)
 	w.says("explain node3", 0, "node3: OK")
-	w.says("explain --at 03:12", 1, "release 2.2.0 or later")
+	w.says("explain --at 03:12", 1, "keeps no")
 }
 
 func TestCheck_FailsForLightLossWhilePathsAreOK(t *testing.T) {
@@ -66,7 +66,7 @@ func TestCheck_FailsForLightLossWhilePathsAreOK(t *testing.T) {
 	w.open = []diagnose.Finding{{Severity: causes.Warning, Summary: "node3 loses 1 % of its packets"}}
 	for range 3 {
 		w.pass(false)
-		w.says("check", 2, "failing: node3 loses 1 %")
+		w.says("check", 2, "degraded: node3 loses 1 %")
 		w.says("explain node3", 0, "node3: DEGRADED")
 	}
 }

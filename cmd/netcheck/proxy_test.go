@@ -58,13 +58,13 @@ func TestTheProxyThatAnsweredIsNamed(t *testing.T) {
 			" (HTTP_PROXY): 403 Forbidden: <html> <title>Access?[31m denied</title>"},
 		{"refuses a tunnel", "https://0.0.0.0:9", refuse.URL, "pairs", 1, "netcheck: " + tls + refuse.URL +
 			" (HTTPS_PROXY): Forbidden; "},
-		{"answers itself", "http://0.0.0.0:9", portal.URL, "check", 1, "cannot tell: " + by + portal.URL +
+		{"answers itself", "http://0.0.0.0:9", portal.URL, "check", 1, "unknown: " + by + portal.URL +
 			" (HTTP_PROXY): answer of /api/v1/overview: "},
-		{"cuts", "http://0.0.0.0:9", cut.URL, "check", 1, "cannot tell: " + by + cut.URL +
+		{"cuts", "http://0.0.0.0:9", cut.URL, "check", 1, "unknown: " + by + cut.URL +
 			" (HTTP_PROXY): answer cut short: "},
-		{"hangs", "http://0.0.0.0:9", silent, "check --wait 1s", 1, "cannot tell: " + by + silent +
+		{"hangs", "http://0.0.0.0:9", silent, "check --wait 1s", 1, "unknown: " + by + silent +
 			" (HTTP_PROXY): no answer within "},
-		{"is gone", "http://0.0.0.0:9", "http://me:secret@127.0.0.1:1", "check", 1, "cannot tell: " + by +
+		{"is gone", "http://0.0.0.0:9", "http://me:secret@127.0.0.1:1", "check", 1, "unknown: " + by +
 			"http://me:xxxxx@127.0.0.1:1 (HTTP_PROXY): "},
 		{"leads there", "http://0.0.0.0:9", forward.URL, "check", 0, "ok: "},
 		{"leads there, the server refuses", "http://0.0.0.0:9", forward.URL, "pairs --source blue", 1,

@@ -38,15 +38,15 @@ func TestTheServerThatIsMeantIsTheOneAsked(t *testing.T) {
 	}{
 		{"netcheck", other, "check --server " + w.url, 0, "ok: "},
 		{"netcheck", w.url, "check", 0, "ok: "},
-		{"netcheck", other, "check", 1, "cannot tell: http://127.0.0.1:1: "},
+		{"netcheck", other, "check", 1, "unknown: http://127.0.0.1:1: "},
 		{"netcheck", other, "check --kubeconfig " + file, 0, "ok: "},
 		{"netcheck", other, "check --context spare", 0, "ok: "},
 		{"netcheck", other, "check -n netchecker", 0, "ok: "},
 		{"netcheck", other, "check -n else", 1,
-			`cannot tell: context "prod": no service netchecker-service in namespace "else"`},
+			`unknown: context "prod": no service netchecker-service in namespace "else"`},
 		{"kubectl-netcheck", "", "check", 0, "ok: "},
-		{"kubectl-netcheck", other, "check", 1, "cannot tell: http://127.0.0.1:1: "},
-		{"kubectl-netcheck", "", "check --server " + other, 1, "cannot tell: http://127.0.0.1:1: "},
+		{"kubectl-netcheck", other, "check", 1, "unknown: http://127.0.0.1:1: "},
+		{"kubectl-netcheck", "", "check --server " + other, 1, "unknown: http://127.0.0.1:1: "},
 		{"netcheck", "", "pairs --context gone", 2,
 			`netcheck: kubeconfig "` + file + `": context "gone": no such context, there are: prod, spare`},
 		{"netcheck", "", "pairs --kubeconfig /nowhere", 2, `netcheck: kubeconfig "/nowhere": `},
@@ -84,7 +84,7 @@ func TestWithoutAWordItIsTheServerHereElseTheClusters(t *testing.T) {
 		{"127.0.0.1:1", "127.0.0.1:1", c.Kubeconfig(), "ok: "},
 		{"127.0.0.1:1", strings.TrimPrefix(w.url, "http://"), "", "ok: "},
 		{"127.0.0.1:1", "127.0.0.1:1", "",
-			"cannot tell: no server at http://127.0.0.1:1 and no kubeconfig: name the server with --server URL or " +
+			"unknown: no server at http://127.0.0.1:1 and no kubeconfig: name the server with --server URL or " +
 				"--kubeconfig FILE"},
 	} {
 		alone(t, test.kubeconfig)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,7 +68,7 @@ const whileBroken = `
 node3 stays broken. Open http://%[1]s/ in a browser, or try these in another terminal:
 
   curl 'http://%[1]s/api/v1/matrix?format=text'
-  curl 'http://%[1]s/api/v1/connectivity_check?matrix=true'
+  curl 'http://%[1]s/api/v1/connectivity_check'
   bin/netcheck explain node3
 
 Press Enter to repair it, or Ctrl-C to quit.
@@ -200,7 +201,7 @@ func (s *stage) await(ctx context.Context, out io.Writer, isReady func(*matrix) 
 func (s *stage) matrix(ctx context.Context) (*matrix, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	body, err := s.ask.Get(ctx, demoServer, "/api/v1/matrix", nil)
+	body, err := s.ask.Get(ctx, demoServer, "/api/v1/matrix", url.Values{"detail": {"full"}})
 	if err != nil {
 		return nil, err
 	}

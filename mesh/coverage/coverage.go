@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/probe"
 )
 
 // The kinds of gaps that the server detects. Package mesh has those that agents report.
@@ -94,12 +93,4 @@ func (r *Report) Blocker() string {
 		return "not all networks and DNS are probed yet"
 	}
 	return ""
-}
-
-// Limit returns the mesh's state for that of its paths: unknown in place of ok unless coverage is complete.
-func (r *Report) Limit(paths probe.State) probe.State {
-	if r != nil && r.State != Complete && paths == probe.OK {
-		return probe.Unknown
-	}
-	return paths
 }

@@ -141,8 +141,8 @@ func TestTracker_ReportsGapsAfterTheirGrace(t *testing.T) {
 				t.Errorf("%s, after %v: got %q, want %q", name, after, got, want)
 			}
 			isOK := strings.HasPrefix(want, ok)
-			if (r.Blocker() == "") != isOK || (r.Limit(probe.OK) == probe.OK) != isOK {
-				t.Errorf("%s, after %v: blocker %q, state %v", name, after, r.Blocker(), r.Limit(probe.OK))
+			if (r.Blocker() == "") != isOK {
+				t.Errorf("%s, after %v: blocker %q", name, after, r.Blocker())
 			}
 			for _, g := range r.Gaps { // the remedy's flag must be accepted and must remove the gap
 				_, entry, _ := strings.Cut(strings.TrimSuffix(g.Remedy, "."), "-ignore-gaps=")

@@ -164,7 +164,7 @@ func (v *idView) identities() (out string) {
 }
 
 func idMatrix(last byte) (*idView, string) {
-	res, err := http.Get(fmt.Sprintf("http://%s:%d/api/v1/matrix", idAddr(last), idAPI))
+	res, err := http.Get(fmt.Sprintf("http://%s:%d/api/v1/matrix?detail=full", idAddr(last), idAPI))
 	if err != nil {
 		return nil, err.Error()
 	}

@@ -46,7 +46,7 @@ func readPortAnswers(t *testing.T, c *cluster.Cluster) portAnswers {
 		Name string
 		Pod  struct{ OK, Degraded, Failing, Unknown int }
 	}
-	a := readJSON[portAnswers](t, c, "/api/v1/matrix")
+	a := readJSON[portAnswers](t, c, "/api/v1/matrix?detail=full")
 	for _, s := range readJSON[struct{ Checks []check }](t, c, "/api/v1/services").Checks {
 		if s.Name == probe.CheckCommonPort {
 			a.OK, a.Total = s.Pod.OK, s.Pod.OK+s.Pod.Degraded+s.Pod.Failing+s.Pod.Unknown

@@ -53,7 +53,7 @@ func examples(t *testing.T) map[string]map[string][]string {
 	blocked["findings"] = stableLines(inReadme)
 	summary := quotedFinding(t, "api/openapi.yaml", `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`)
 	title, rest, _ := strings.Cut(strings.Join(strings.Fields(summary), " "), ". ")
-	blocked["matrix"] = append(blocked["matrix"], title, rest)
+	blocked["matrix --detail full"] = []string{title, rest}
 	return all
 }
 

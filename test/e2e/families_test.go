@@ -106,7 +106,7 @@ func TestAClusterWithoutIPv4IsWatchedLikeAnyOther(t *testing.T) {
 // servicesOf counts what agents say of the services that they watch, by state.
 func servicesOf(t *testing.T, c *cluster.Cluster) map[string]int {
 	t.Helper()
-	_, body, err := c.Get(t.Context(), "/api/v1/matrix")
+	_, body, err := c.Get(t.Context(), "/api/v1/matrix?detail=full")
 	if err != nil {
 		t.Fatal(err)
 	}

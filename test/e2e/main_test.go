@@ -197,7 +197,7 @@ func awaitAllOK(t *testing.T, c *cluster.Cluster) time.Duration {
 				total, ok = total+p["total"], ok+p["ok"]
 			}
 			want := paths4N(c.Lab.Nodes())
-			if total >= want && ok == total && m.State == "ok" {
+			if total >= want && ok == total && m.Coverage.State == "complete" {
 				return time.Since(began)
 			}
 			last = fmt.Sprintf("state %s, %d of %d ok, want %d: %s", m.State, ok, total, want, brief(m))

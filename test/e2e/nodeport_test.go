@@ -56,7 +56,7 @@ func awaitNodePorts(t *testing.T, c *cluster.Cluster, want string) {
 			Coverage coverage.Report
 			Findings []finding
 		}
-		_, body, err := c.Get(t.Context(), "/api/v1/matrix")
+		_, body, err := c.Get(t.Context(), "/api/v1/matrix?detail=full")
 		if err == nil {
 			err = json.Unmarshal(body, &m)
 		}

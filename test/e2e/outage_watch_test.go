@@ -89,7 +89,7 @@ func startOutageLab(t *testing.T, machines int, serverArgs []string, spare ...in
 	o.startPrometheus()
 	// A busy server can be ok before it has read the Nodes, and would then not know that a node is new.
 	o.watchUntil("the server has read the Nodes", time.Now(), patience, func(snapshot) bool {
-		_, matrix, err := o.c.Get(t.Context(), "/api/v1/matrix")
+		_, matrix, err := o.c.Get(t.Context(), "/api/v1/matrix?detail=full")
 		return err == nil && strings.Contains(string(matrix), `"schedulable"`)
 	})
 	o.watchUntilHealthy(o.joined())

@@ -104,7 +104,7 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 		"HEALTHY NODES"}, "explain", "node2")
 	p.reads([]string{"node1 -> node2: FAILING", "pod-to-pod", "host-to-host"}, "explain", "node1", "node2")
 	p.reads([]string{"failing  node1", "pod-to-pod"}, "pairs", "--state", "failing", "--destination", "node2")
-	p.reads([]string{"FAILING", "critical: ", "pod-to-pod and host-to-pod paths"}, "matrix")
+	p.reads([]string{"FAILING", "critical: ", "pod-to-pod and host-to-pod paths"}, "matrix", "--detail", "full")
 	during := time.Now().UTC()
 	time.Sleep(3 * time.Second)
 	if err := heal(); err != nil {
@@ -122,7 +122,7 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 	if err := c.StopServer(); err != nil {
 		t.Error(err)
 	}
-	if status, out := p.types("check"); status != 1 || !strings.HasPrefix(out, "cannot tell: ") {
+	if status, out := p.types("check"); status != 1 || !strings.HasPrefix(out, "unknown: ") {
 		t.Errorf("without a server: status %d: %s", status, out)
 	}
 	stopped := time.Now().UTC()

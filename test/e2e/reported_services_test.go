@@ -99,7 +99,8 @@ func TestReportedServiceFault_WithoutAnyAgent(t *testing.T) {
 	awaitVerdict := func(verdict, says string) {
 		for began := time.Now(); ; time.Sleep(time.Second) {
 			m, err := c.Matrix(t.Context(), nil)
-			if err == nil && m.Verdict == verdict && strings.Contains(m.Summary, says) {
+			_, findings, _ := c.Get(t.Context(), "/api/v1/findings") // the next round asks again
+			if err == nil && m.Verdict == verdict && strings.Contains(string(findings), says) {
 				t.Logf("after %.0f s: %s", time.Since(began).Seconds(), m.Summary)
 				return
 			}

@@ -68,7 +68,7 @@ func omits(text string) requirement {
 	})
 }
 
-// isNotOK requires that the verdict shown to a person is not ok. The state in JSON is that of the paths alone.
+// isNotOK requires that the verdict shown to a person is not ok.
 func isNotOK(j *judged) string {
 	_, text, err := j.c.Get(j.t.Context(), "/api/v1/matrix?format=text")
 	if err != nil || !bytes.HasPrefix(text, []byte("DEGRADED")) && !bytes.HasPrefix(text, []byte("FAILING")) {

@@ -74,9 +74,9 @@ func (j *judged) broke(list ...oracle.Damage) {
 
 // matrix asks for the paths. A server on a starved machine may drop a request.
 func (j *judged) matrix() []byte {
-	path := "/api/v1/matrix?state=all"
+	path := "/api/v1/matrix?detail=full&state=all"
 	if j.skipsOK && j.results != nil {
-		path = "/api/v1/matrix"
+		path = "/api/v1/matrix?detail=full&state=failing,degraded,unknown"
 	}
 	for began := time.Now(); ; pause(j.t.Context()) {
 		status, body, err := j.c.Get(j.t.Context(), path)
@@ -104,9 +104,25 @@ func (j *judged) poll() {
 	if j.skipsOK {
 		results = withOthersOK(results, j.results)
 	}
-	j.state, j.results = m.State, results
+	j.state, j.results = pathStateOf(&m.Matrix), results
 	j.Observe(time.Since(j.began), j.results, slices.DeleteFunc(m.Findings, j.isEarlier))
 	j.noteFindings(time.Since(j.damaged))
+}
+
+// pathStateOf returns the worst state of the paths that are neither accepted nor excused.
+func pathStateOf(m *client.Matrix) string {
+	for _, state := range []string{"failing", "degraded", "unknown"} {
+		counts := func(p client.Pair) bool { return p.State == state && !p.Accepted && p.Reason == "" }
+		if slices.ContainsFunc(m.Pairs, counts) {
+			return state
+		}
+	}
+	for _, counts := range m.Paths {
+		if counts.OK > 0 {
+			return "ok"
+		}
+	}
+	return "unknown"
 }
 
 func resultsOf(m *client.Matrix) (list []oracle.Result) {

@@ -23,7 +23,9 @@ func TestPage_NamesANodeInMaintenance(t *testing.T) {
 	p.hover("node1", "node3", "pod → pod: unknown\n"+reason)
 	p.shot("maintenance")
 	d := describe(t, s.url)
-	for _, path := range []string{"matrix", "overview", "history", "services?node=node3", "explain?node=node3"} {
+	for _, path := range []string{
+		"matrix", "matrix?detail=full", "overview", "history", "services?node=node3", "explain?node=node3",
+	} {
 		d.ask(http.MethodGet, "/api/v1/"+path, nil, http.StatusOK)
 	}
 

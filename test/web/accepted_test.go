@@ -15,7 +15,9 @@ func TestPage_MarksWhatIsAccepted(t *testing.T) {
 	p.says("#findings .finding.accepted", "accepted: <b>DMZ</b> & firewall")
 	p.await("document.querySelector('#verdict').dataset.state === 'ok'")
 	d := describe(t, s.url)
-	for _, path := range []string{"matrix", "overview", "findings", "services", "explain?node=node5"} {
+	for _, path := range []string{
+		"matrix", "matrix?detail=full", "overview", "findings", "services", "explain?node=node5",
+	} {
 		d.ask(http.MethodGet, "/api/v1/"+path, nil, http.StatusOK)
 	}
 

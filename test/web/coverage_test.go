@@ -15,8 +15,8 @@ func withGaps(t *testing.T, server string) string {
 		"summary":"No agent runs in the host network, so no path from or to it is probed.",
 		"remedy":"For the reason, run: kubectl -n netchecker describe daemonset netchecker-agent-hostnet."},
 		{"blocking":false,"summary":"In the pod network of node2: cannot read <counters>.","remedy":"Check it."}]`
-	return edited(t, server, `"state":"ok","agents"`, `"state":"unknown","agents"`, complete, gaps,
-		`"verdict":"ok"`, `"verdict":"unknown","verdict_reason":"coverage"`)
+	return edited(t, server, complete, gaps,
+		`"state":"ok","verdict":"ok"`, `"state":"unknown","verdict":"unknown","verdict_reason":"coverage"`)
 }
 
 // edited serves the page of a server, and replaces pairs of old and new texts in its answers.

@@ -100,8 +100,8 @@ func TestGrayFaults_AreNeverOKAndAreRecorded(t *testing.T) {
 		t.Errorf("states of the headline: %s", eval[[]string](p, "[...states]"))
 	}
 	overview := string(describe(t, s.url).ask(http.MethodGet, "/api/v1/overview", nil, 200))
-	if !strings.Contains(overview, `"verdict":"`+eval[string](p, "verdict.dataset.state")+`"`) ||
-		!strings.Contains(overview, `"state":"ok","agents"`) {
+	shown := eval[string](p, "verdict.dataset.state")
+	if !strings.Contains(overview, `"state":"`+shown+`","verdict":"`+shown+`"`) {
 		t.Errorf("the overview differs from the headline: %.200s", overview)
 	}
 	p.run(click(".finding button"))

@@ -31,7 +31,7 @@ func TestMatrix_ShowsTheNodeOfLightLoss(t *testing.T) {
 	p.hover("node1", "node3", "pod → pod: ok alone, but in a finding")
 	p.shot("loss-node")
 	d := describe(t, s.url)
-	for _, path := range []string{"matrix?state=all", "overview", "explain?source=node1&destination=node3"} {
+	for _, path := range []string{"matrix?detail=full", "overview", "explain?source=node1&destination=node3"} {
 		d.ask(http.MethodGet, "/api/v1/"+path, nil, http.StatusOK)
 	}
 

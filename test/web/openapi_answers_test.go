@@ -80,7 +80,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	s.do("fault dead node2")
 	waitFor(t, "failing path", func() bool {
 		return bytes.Contains(d.ask(http.MethodGet, "/api/v1/matrix?state=failing", nil, 200),
-			[]byte(`"state":"failing"`))
+			[]byte(`"pairs":[{`))
 	})
 	d.badlyAsked()
 	d.askSigned(t)
@@ -151,7 +151,7 @@ func watched(t *testing.T) (*described, *synthetic) {
 func (d *described) wellAsked() {
 	d.t.Helper()
 	for _, path := range []string{
-		"/api/v1/matrix", "/api/v1/matrix?state=all",
+		"/api/v1/matrix", "/api/v1/matrix?state=all&detail=full",
 		"/api/v1/matrix?state=failing,degraded&path=pod-to-pod,host-to-host",
 		"/api/v1/matrix?source=node1&destination=node3&state=all", "/api/v1/matrix?format=text",
 		"/api/v1/matrix?format=csv", "/api/v1/findings", "/api/v1/findings?since=15m",

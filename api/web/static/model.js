@@ -33,8 +33,8 @@ export class Model {
   marks = [];
   coverage = COMPLETE;
   verdict = { state: 'unknown', summary: '', notes: [] };
-  /** state is that of the paths alone. */
-  state = 'unknown';
+  /** excused counts the unknown paths of agents that are excused or have left. */
+  excused = 0;
   groups = [];
   zoned = false;
   agents = { expected: 0, reporting: 0, oldest_report: null };
@@ -104,7 +104,7 @@ export class Model {
     this.brief = !!message.brief;
     this.generated = Date.parse(message.generated_at);
     Object.assign(this, {
-      state: message.state,
+      excused: message.excused_paths ?? 0,
       agents: message.agents,
       paths: Object.fromEntries(Object.entries(message.paths).map(([kind, n]) => [kind, withAcceptedApart(n)])),
       verdict: {

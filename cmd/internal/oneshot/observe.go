@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"netchecker/api/client"
-	"netchecker/api/verdict"
 	"netchecker/cmd/internal/chart"
 	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reply"
@@ -106,7 +105,9 @@ func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
 	if err := r.readJSON(ctx, "/api/v1/overview", nil, &overview); err != nil {
 		return err
 	}
-	if err := r.readJSON(ctx, "/api/v1/matrix", pairsQuery(&overview), &m.Matrix); err != nil {
+	query := pairsQuery(&overview)
+	query.Set("detail", "full")
+	if err := r.readJSON(ctx, "/api/v1/matrix", query, &m.Matrix); err != nil {
 		return err
 	}
 	m.index()
@@ -173,14 +174,10 @@ func (r *run) describe(ctx context.Context, result *Result) {
 		return
 	}
 	result.Findings = append(result.Findings, r.last.Findings...)
-	notes := r.last.Notes
-	if r.last.Summary == "" { // a server before 2.3.0
-		notes = verdict.Judge(verdict.Input{Entries: r.last.Entries}).Notes
-	}
-	result.Notes = append(result.Notes, notes...)
+	result.Notes = append(result.Notes, r.last.Notes...)
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
 	defer cancel()
-	if text, err := r.read(ctx, "/api/v1/matrix", url.Values{"format": {"text"}}); err == nil {
+	if text, err := r.read(ctx, "/api/v1/matrix", url.Values{"format": {"text"}, "detail": {"full"}}); err == nil {
 		result.Matrix = text.String() // the checks stand without it
 	}
 }

@@ -84,16 +84,15 @@ func parseProbes(matrix io.Reader, tested map[string]bool) (c probeCounts, err e
 	if err != nil || len(rows) == 0 {
 		return c, err
 	}
-	var at [5]int
-	for i, name := range [...]string{"destination", "family", "udp_state", "mtu_state", "tcp_state"} {
+	var at [6]int
+	for i, name := range [...]string{"destination", "family", "udp_state", "mtu_state", "tcp_state", "accepted"} {
 		if at[i] = slices.Index(rows[0], name); at[i] < 0 {
 			return c, fmt.Errorf("no column %s", name)
 		}
 	}
-	accepted := slices.Index(rows[0], "accepted") // older servers have no such column
 	for _, row := range rows[1:] {
 		switch {
-		case accepted >= 0 && row[accepted] != "":
+		case row[at[5]] != "":
 			c.accepted++
 		case tested[row[at[0]]]:
 			c.addPath(row[at[1]], row[at[2]], row[at[3]], row[at[4]])

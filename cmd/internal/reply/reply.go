@@ -6,7 +6,6 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
-	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 )
@@ -17,17 +16,14 @@ const Reporting = "reporting"
 // Common are the fields that the matrix and the overview both have.
 type Common struct {
 	verdict.Fields
-	// PathState is the state of the paths, without the findings.
-	PathState string `json:"state"`
-	Paths     map[string]client.Counts
-	Findings  []diagnose.Finding
-	Entries   []mesh.AcceptedEntry `json:"accepted_entries"`
-	Absent    verdict.AbsentNodes  `json:"absent_nodes"`
+	Paths  map[string]client.Counts
+	Absent verdict.AbsentNodes `json:"absent_nodes"`
 }
 
-// Matrix is the answer of /api/v1/matrix.
+// Matrix is the answer of /api/v1/matrix with detail=full.
 type Matrix struct {
 	Common
+	Findings []diagnose.Finding
 	Nodes    []client.Node
 	Pairs    []client.Pair
 	Coverage coverage.Report
@@ -35,12 +31,20 @@ type Matrix struct {
 	GeneratedAt time.Time `json:"generated_at"`
 }
 
-// Overview is the part of /api/v1/overview that has the verdict and its input.
+// Overview is the part of /api/v1/overview that has the verdict and the nodes.
 type Overview struct {
 	Common
 	Nodes []Node
-	// Coverage is nil if the server sends none.
-	Coverage *coverage.Report
+}
+
+// ReportingNodes counts the nodes that have an agent with current results.
+func (o *Overview) ReportingNodes() (n int) {
+	for _, node := range o.Nodes {
+		if node.Pod.State == Reporting || node.Host.State == Reporting {
+			n++
+		}
+	}
+	return n
 }
 
 // Node is a node of the overview.
@@ -51,6 +55,5 @@ type Node struct {
 
 // Agent is an agent of the overview.
 type Agent struct {
-	State    string
-	Accepted bool
+	State string
 }

@@ -96,7 +96,7 @@ func fetch(ctx context.Context, client *http.Client, url string) (int, string, e
 
 // matrix reads every path.
 func (w *world) matrix(ctx context.Context) (*matrix, error) {
-	status, body, err := w.get(ctx, "/api/v1/matrix?state=all")
+	status, body, err := w.get(ctx, "/api/v1/matrix?state=all&detail=full")
 	if err != nil {
 		return nil, err
 	}

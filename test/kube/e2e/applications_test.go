@@ -128,7 +128,7 @@ func addressesAreExhausted(t *testing.T, w *world) {
 	defer w.apply(t, idlePods("waiting", victim.Name, 1))()
 	time.Sleep(2 * time.Minute) // Events count only after this time
 	await(t, "a note names the node", func() error {
-		_, text, err := w.get(t.Context(), "/api/v1/matrix")
+		_, text, err := w.get(t.Context(), "/api/v1/matrix?detail=full")
 		if err == nil && !strings.Contains(text, "Events report pods without a network on "+victim.Name) {
 			return fmt.Errorf("the matrix says: %s", text)
 		}

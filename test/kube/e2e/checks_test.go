@@ -34,7 +34,7 @@ func natSearchAndPolicyFail(t *testing.T, w *world) {
 	setDNSConfig(`{"searches": ["corp.test"]}`)
 	defer setDNSConfig("null")
 	await(t, "a note says that policies are not enforced", func() error {
-		_, text, err := w.get(t.Context(), "/api/v1/matrix")
+		_, text, err := w.get(t.Context(), "/api/v1/matrix?detail=full")
 		if err == nil && !strings.Contains(text, "Policies are not enforced on that node") {
 			return errors.New("the matrix has no such note")
 		}

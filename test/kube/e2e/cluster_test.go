@@ -294,7 +294,7 @@ func (w *world) showState(t *testing.T) {
 		out, err := w.Kubectl(context.Background(), "", args...)
 		t.Log(out, err)
 	}
-	for _, path := range []string{"/api/v1/matrix?format=text", "/api/v1/history?limit=100"} {
+	for _, path := range []string{"/api/v1/matrix?format=text&detail=full", "/api/v1/history?limit=100"} {
 		_, text, err := w.get(context.Background(), path)
 		t.Log(text, err)
 	}

@@ -27,7 +27,7 @@ func gapsAreReported(t *testing.T, w *world) {
 	prints("check", "ok: ", true)
 	configure("baseline", "another-dns")
 	w.kubectl(t, "-n", "netchecker", "delete", "pods", "-l", "app=netchecker-agent-hostnet", "--wait=false")
-	prints("check", "cannot tell: No agent runs in the host network", false)
+	prints("check", "unknown: No agent runs in the host network", false)
 	prints("matrix", "LIMITED  No DNS Service was found", true)
 
 	scaleDNS(0)(t, w, nil)

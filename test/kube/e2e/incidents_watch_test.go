@@ -43,7 +43,7 @@ func (w *world) watchIncident(t *testing.T, id string) (stop func()) {
 				Verdict  string
 				Findings []diagnose.Finding
 			}
-			status, body, err := w.getVia(ctx, w.Nodes[0], "/api/v1/matrix")
+			status, body, err := w.getVia(ctx, w.Nodes[0], "/api/v1/matrix?detail=full")
 			if err != nil || status != http.StatusOK || json.Unmarshal([]byte(body), &answer) != nil {
 				continue // the server is restarting
 			}

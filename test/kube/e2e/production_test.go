@@ -172,7 +172,7 @@ func (p *production) strangersCannotRead(t *testing.T) {
 	})
 	user := "netchecker:" + p.password(t)
 	for _, address := range addresses {
-		url := "https://" + address + ":8081/api/v1/matrix"
+		url := "https://" + address + ":8081/api/v1/matrix?detail=full"
 		for _, c := range []struct{ namespace, pod, user, want string }{
 			{"monitoring", "prometheus", user, "200"},
 			{"monitoring", "prometheus", "netchecker:wrong", "401"},

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -291,6 +292,7 @@ type Matrix struct {
 	Summary     string                    `json:"verdict_summary"`
 	Paths       map[string]map[string]int `json:"paths"`
 	Pairs       []Pair                    `json:"pairs"`
+	Coverage    struct{ State string }    `json:"coverage"`
 	Nodes       []struct {
 		Name   string `json:"name"`
 		Phase  string `json:"phase"` // empty while it serves
@@ -324,9 +326,11 @@ type Probe struct {
 	MaxBytes    int      `json:"max_bytes"`
 }
 
-// Matrix asks for the matrix; query may be nil.
+// Matrix asks for the whole matrix, by default with all paths that are not ok; query may be nil.
 func (c *Cluster) Matrix(ctx context.Context, query url.Values) (*Matrix, error) {
-	status, body, err := c.Get(ctx, "/api/v1/matrix?"+query.Encode())
+	whole := url.Values{"detail": {"full"}, "state": {"failing,degraded,unknown"}}
+	maps.Copy(whole, query)
+	status, body, err := c.Get(ctx, "/api/v1/matrix?"+whole.Encode())
 	if err != nil {
 		return nil, err
 	}
