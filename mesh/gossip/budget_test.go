@@ -61,6 +61,46 @@ func (d *daemonSet) differ() (n int) {
 	return n
 }
 
+// wave is how long a rolling update takes for one part of the members.
+const wave = 30 * time.Second
+
+// replace updates all members in so many waves, and checks the rosters in each.
+func (d *daemonSet) replace(t *testing.T, waves int, server *Gossip, run func(time.Duration)) {
+	t.Helper()
+	n := len(d.members)
+	for i := range waves {
+		from, to := i*n/waves, (i+1)*n/waves
+		var leaving sync.WaitGroup
+		for _, g := range d.members[from:to] {
+			leaving.Go(func() { g.Leave(t.Context()) })
+		}
+		run(wave / 3)
+		leaving.Wait()
+		closeAll(d.members[from:to])
+		d.run(t, from, to, 1)
+		run(wave / 3)
+		if !whole([]*Gossip{server}, n) || d.differ() > 0 {
+			t.Errorf("wave %d: %d rosters of agents are wrong; the server's is whole: %t", i, d.differ(),
+				whole([]*Gossip{server}, n))
+		}
+		run(wave / 3)
+	}
+}
+
+// The DaemonSets replace half of their pods at once. Most traffic is then the first lists, which have no budget.
+func TestBudget_LeavesRostersRightWhenHalfAreReplaced(t *testing.T) {
+	sweep.Only(t)
+	n := meshSize(t, 40)
+	bubble(t, func(t *testing.T, net *memnet) {
+		d := &daemonSet{net: net, members: make([]*Gossip, n)}
+		d.run(t, 0, n, 0)
+		defer closeAll(d.members)
+		server, run := d.serve(t)
+		run(10 * time.Minute)
+		net.measure(t, n, "rolling update", func() { d.replace(t, 2, server, run) })
+	})
+}
+
 // TestBudget_HoldsWhileAServerDistributesTheRoster updates and splits a mesh with a server, in virtual time.
 func TestBudget_HoldsWhileAServerDistributesTheRoster(t *testing.T) {
 	sweep.Only(t)
@@ -77,26 +117,7 @@ func TestBudget_HoldsWhileAServerDistributesTheRoster(t *testing.T) {
 		net.measure(t, n, "until gossip agrees", func() { within(t, 3*time.Hour, "the mesh whole", d.agree) })
 		net.measure(t, n, "at rest", func() { run(10 * time.Minute) })
 
-		const wave = 30 * time.Second
-		rate := net.measure(t, n, "rolling update", func() {
-			for i := range 10 {
-				from, to := i*n/10, (i+1)*n/10
-				var leaving sync.WaitGroup
-				for _, g := range d.members[from:to] {
-					leaving.Go(func() { g.Leave(t.Context()) })
-				}
-				run(wave / 3)
-				leaving.Wait()
-				closeAll(d.members[from:to])
-				d.run(t, from, to, 1)
-				run(wave / 3)
-				if !whole([]*Gossip{server}, n) || d.differ() > 0 {
-					t.Errorf("wave %d: %d rosters of agents are wrong; the server's is whole: %t", i, d.differ(),
-						whole([]*Gossip{server}, n))
-				}
-				run(wave / 3)
-			}
-		})
+		rate := net.measure(t, n, "rolling update", func() { d.replace(t, 10, server, run) })
 		// Each node has two processes in turn, and the first list of the second also has those that left.
 		once := 2*(newsBurst+listBurst) + 2*n*entryBytes
 		if most := newsRate + listRate + float64(once)/(10*wave).Seconds(); rate > most {

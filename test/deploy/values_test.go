@@ -84,8 +84,8 @@ func wantYAML[T any](t *testing.T, got T, text string) {
 func TestExtras_ReachTheirPods(t *testing.T) {
 	for name, pod := range workloads(t, installed(t, valuesOf(t, ordinary))) {
 		env, secret := pod.Spec.Containers[0].Env, "agent-ca"
-		if !slices.Contains(env, corev1.EnvVar{Name: "NETCHECKER_LOG_FORMAT", Value: "json"}) {
-			t.Errorf("%s logs no JSON: %v", name, env)
+		if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "-log-format=json") {
+			t.Errorf("%s logs no JSON: %q", name, args)
 		}
 		if name == "netchecker-server" {
 			secret = "server-ca"

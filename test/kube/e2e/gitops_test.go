@@ -30,7 +30,10 @@ func helmAnswersAtOnce(t *testing.T, w *world) {
 // keys are replaced by hand.
 func argoSyncsTwice(t *testing.T, w *world) {
 	const secret = "secret/netchecker-keys"
-	keys := func() string { return w.kubectl(t, "-n", "netchecker", "get", secret, "-o=jsonpath={.data}") }
+	keys := func() string {
+		return w.kubectl(t, "-n", "netchecker", "get", secret, "secret/netchecker-password",
+			"-o=jsonpath={.items[*].data}")
+	}
 	sync := func() {
 		w.apply(t, w.helm(t, "template", "netchecker", w.chart(), "--skip-tests", "--set=agent.reportInterval=3600"))
 		w.kubectl(t, "-n", "netchecker", "wait", "job/netchecker-keys", "--for=condition=Complete", "--timeout=120s")
@@ -40,12 +43,13 @@ func argoSyncsTwice(t *testing.T, w *world) {
 	sync()
 	sync()
 	if x.end(t); keys() != before {
-		t.Error("a sync has changed the keys")
+		t.Error("a sync has changed the keys or the password")
 	}
 	t.Run("AScaleDownIsSilent", func(t *testing.T) { scaleDown(t, w) })
 	t.Run("NewKeysAreNamed", func(t *testing.T) {
-		w.kubectl(t, "-n", "netchecker", "delete", secret)
+		w.kubectl(t, "-n", "netchecker", "delete", secret, "secret/netchecker-password")
 		sync()
+		keys() // the Job has created both
 		// A change of the pod makes the kubelet read the Secret now.
 		w.kubectl(t, "-n", "netchecker", "annotate", "pods", "--all", "keys=new")
 		fault{finding: "server_unreachable", says: "The server refuses the signatures of"}.awaitFinding(t, w)

@@ -49,6 +49,8 @@ func kustomize(t *testing.T, w *world, before []string) {
 	w.rolledOut(t)
 	t.Logf("all paths ok %.1f s after the last pod was ready", w.awaitAllOK(t).Seconds())
 	w.kubectl(t, "delete", "-k", base)
+	w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys") // the user's objects are left
+	w.kubectl(t, "delete", "namespace", "netchecker")
 	w.asBefore(t, before)
 }
 

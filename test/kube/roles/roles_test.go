@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -71,7 +72,7 @@ func kubectl(t *testing.T, stdin string, args ...string) string {
 // shipped are the objects of the manifests, moved to a namespace of their own.
 func shipped(t *testing.T, namespace string) (out []*unstructured.Unstructured) {
 	t.Helper()
-	for _, name := range []string{"rbac.yaml", "rbac-dns.yaml", "rbac-conditions.yaml"} {
+	for _, name := range []string{"rbac.yaml", "rbac-dns.yaml", "rbac-events.yaml", "rbac-conditions.yaml"} {
 		out = append(out, shippedIn(t, base+name, namespace)...)
 	}
 	return out
@@ -216,10 +217,16 @@ ports: [{name: dns, port: 53, protocol: UDP}, {name: dns-tcp, port: 53, protocol
 	return token
 }
 
+const (
+	ownPods    = "own pods without a network are noticed"
+	systemPods = "system pods without a network are noticed"
+)
+
 // deeds is all that a server does with the API server, each with whether it was done by now.
 func deeds(t *testing.T, a *kube.Access, namespace, token string, log *slog.Logger) map[string]func() bool {
 	t.Helper()
 	cluster, recorder := a.Follow(log, kube.DNS{}), a.Recorder("netchecker-server-1", log)
+	cluster.FollowSandboxes(log)
 	leader, err := a.Leader("netchecker-server-1", log)
 	must(t, err)
 	conditions := a.Conditions(log)
@@ -246,6 +253,21 @@ func deeds(t *testing.T, a *kube.Access, namespace, token string, log *slog.Logg
 			return slices.ContainsFunc(list, func(s kube.Target) bool { return strings.HasPrefix(s.Address, address) })
 		}
 	}
+	// Only an Event that follows the start of the watch counts, so each look writes another.
+	isNoticed := func(in string) func() bool {
+		return func() bool {
+			_, err := plane.Client().CoreV1().Events(in).Create(ctx, &corev1.Event{
+				ObjectMeta:     metav1.ObjectMeta{GenerateName: "sandbox-"},
+				InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: in, Name: "stuck"},
+				Source:         corev1.EventSource{Component: "kubelet", Host: node},
+				Reason:         kube.SandboxReason, Message: "failed to setup network",
+			}, metav1.CreateOptions{})
+			must(t, err)
+			return slices.ContainsFunc(cluster.SandboxFailures(time.Now()), func(f mesh.SandboxFailure) bool {
+				return f.Pod == in+"/stuck"
+			})
+		}
+	}
 	self := &mesh.Agent{Name: "netchecker-agent-1"}
 	return map[string]func() bool{
 		"NetworkPolicies are judged": func() bool {
@@ -267,6 +289,8 @@ func deeds(t *testing.T, a *kube.Access, namespace, token string, log *slog.Logg
 		"findings become Events": func() bool {
 			return strings.Contains(kubectl(t, "", "get", "events"), "of "+namespace)
 		},
+		ownPods:            isNoticed(namespace),
+		systemPods:         isNoticed("kube-system"),
 		"one server leads": leader.Leads,
 		"the checkpoint is kept": func() bool {
 			checkpoint := a.Checkpoint("a")
@@ -293,12 +317,12 @@ var needed = map[string][]string{
 	"pods":                      {"agent pods are known", "agents enrol", "NetworkPolicies are judged"},
 	"networkpolicies":           {"NetworkPolicies are judged"},
 	"namespaces":                {"NetworkPolicies are judged"},
-	"nodes":                     {"nodes are known", "DaemonSets are known"},
+	"nodes":                     {"nodes are known", "DaemonSets are known", ownPods, systemPods},
 	"daemonsets":                {"DaemonSets are known"},
 	"services":                  {"DNS is probed", "DNS servers are probed", "the API VIP is probed"},
 	"endpointslices":            {"DNS servers are probed", "API servers are probed"},
 	"tokenreviews":              {"agents enrol"},
-	"events":                    {"findings become Events"},
+	"events":                    {"findings become Events", ownPods, systemPods},
 	"leases":                    {"one server leads"},
 	"configmaps":                {"the checkpoint is kept"},
 	"nodes/status":              {"conditions are written"},
