@@ -231,7 +231,7 @@ race: setup-lab setup-race
 	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
 compat:
-	@$(call sample,TestUpgrade_FromTheLastRelease,-tags compat ./test/compat)
+	@$(GOTEST) -tags compat -parallel 5 ./test/compat
 evaluators:
 	@$(LESS_GC) test/evaluators.sh >/dev/null
 	@$(GOTEST) -tags evaluators ./test/evaluators

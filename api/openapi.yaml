@@ -890,12 +890,11 @@ paths:
     post:
       security: [{}]
       tags: [agents]
-      summary: Accepts an agent's update, or its whole row
+      summary: Accepts an agent's update
       description: |
-        The encoding is netchecker's own: bytes that begin with NCR and a version. Version 2 is an update: what has changed
-        since the last one that the server acknowledged, and the outcomes of the latest probes. Version 1 is a row, the state
-        of all paths, which older agents send. Both name a list of destinations by its hash; if the server does not know it,
-        it answers 409, and the agent sends the message again with the destinations.
+        The encoding is netchecker's own: bytes that begin with NCR and a version. An update has what has changed since the
+        last one that the server acknowledged, and the outcomes of the latest probes. It may name a list of destinations by
+        its hash; if the server does not know that, it answers 409, and the agent sends the update with the destinations.
       operationId: postRow
       parameters:
         - name: roster
@@ -2188,7 +2187,7 @@ components:
       required: [roster, state]
       properties:
         ack:
-          description: what became of an update, and when to send the next; absent from servers that accept only rows
+          description: what became of an update, and when to send the next
           type: object
           additionalProperties: false
           properties:
@@ -2201,12 +2200,11 @@ components:
         roster:
           type: object
           additionalProperties: false
-          required: [version, full, agents, gone]
+          required: [version, full, gone]
           properties:
             version: {type: integer, minimum: 0}
             full: {type: boolean}
-            agents: {type: array, items: {$ref: "#/components/schemas/RosterAgent"}}
-            packed: {type: string, contentEncoding: base64, description: "in the answer to an update, the agents in a binary form; `agents` is then empty"}
+            packed: {type: string, contentEncoding: base64, description: the agents in a binary form}
             known: {type: boolean, description: the server knows the same living agents as the row that it answers and leaves them out}
             gone: {type: [array, "null"], items: {$ref: "#/components/schemas/Name"}}
         zones: {type: object, additionalProperties: {type: string}}
@@ -2216,12 +2214,7 @@ components:
           type: object
           additionalProperties: false
           properties:
-            names: {type: string, description: "separated by commas; the switches below are for agents of release 2.1.0"}
-            local_pods: {type: boolean}
-            proxy_health: {type: boolean}
-            held_connections: {type: boolean}
-            lookups: {type: boolean}
-            upstream_dns: {type: boolean}
+            names: {type: string, description: separated by commas}
             upstream_zone: {type: string, description: that of -upstream-dns-zone}
             api_addresses: {type: array, items: {type: string}, description: those of the Service kubernetes}
             canary:
@@ -2325,23 +2318,6 @@ components:
       properties:
         hashes: {type: string, description: "four bytes for each node, in Base64"}
         complement: {type: boolean, description: the set is all other nodes}
-    RosterAgent:
-      type: object
-      additionalProperties: false
-      required: [name, node, network, probe_port, gossip_port, boot]
-      properties:
-        name: {$ref: "#/components/schemas/Name"}
-        node: {$ref: "#/components/schemas/Name"}
-        network: {type: string, enum: [pod, host]}
-        zone: {type: string}
-        ipv4: {type: string}
-        ipv6: {type: string}
-        probe_port: {type: integer}
-        gossip_port: {type: integer}
-        mtu: {type: integer}
-        path_mtu: {type: array, items: {type: integer}, description: "what path MTU discovery found for IPv4 and IPv6; 0 for nothing"}
-        boot: {type: string, description: "nanoseconds since 1970, as text: JavaScript's numbers cannot hold them"}
-        server: {type: boolean}
     ServiceTarget:
       type: object
       additionalProperties: false

@@ -88,8 +88,8 @@ func (s *Server) postThroughput(c echo.Context) error {
 	case <-s.ending:
 		return wire.Failf(http.StatusServiceUnavailable, "the server is ending")
 	case <-late.C:
-		return wire.Failf(http.StatusGatewayTimeout, "%s has not measured anything within %v: its agent may be of an "+
-			"earlier version, or hear no answers of this server", from.Key, within)
+		return wire.Failf(http.StatusGatewayTimeout, "%s has not measured anything within %v: its agent may "+
+			"receive no answers from this server", from.Key, within)
 	case result := <-m.result:
 		if result.Err != "" {
 			return wire.Failf(http.StatusBadGateway, "%s: %s", from.Key, result.Err)

@@ -142,7 +142,7 @@ func TestWhoStandsForAKey(t *testing.T) {
 			r.Admit(good, proven(1), false, day)
 			r.Admit(fake, keyed(2), false, day)
 		}, "a-1 alive"},
-		"proven before old version": {func(r *Registry) {
+		"proven before bare": {func(r *Registry) {
 			r.Admit(good, proven(1), false, day)
 			r.Alive(fake, day)
 		}, "a-1 alive"},

@@ -19,7 +19,7 @@ func TestSeals(t *testing.T) {
 		meta []byte
 		want Badge
 	}{
-		"an old version": {a.AppendMeta(nil), Badge{}},
+		"no seal": {a.AppendMeta(nil), Badge{}},
 		"not enrolled yet": {a.SealMeta(&Identity{Private: testKey(1)}, false),
 			Badge{Proof: Keyed, Public: public}},
 		"certified": {a.SealMeta(certify(a, 1, ourAuthority), false),

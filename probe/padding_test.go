@@ -14,7 +14,7 @@ func TestPadding_ShowsEachAlteredByteAndNothingElse(t *testing.T) {
 	}
 	request, p := make([]byte, 1422), Packet{Type: TypeRequest, Kind: MTU, Size: 1450, Cookie: 77}
 	if p.Encode(request); isAltered(request) {
-		t.Error("the zeros of a released agent count as altered")
+		t.Error("the zeros of an unpadded request count as altered")
 	}
 	p.IsPadded = true
 	p.Encode(request)

@@ -11,14 +11,11 @@ type Counts struct {
 	// Accepted is how many were taken, Relayed how many of them through a peer, Bytes their size.
 	Accepted, Relayed, Bytes uint64
 	Refused                  [wire.Refusals]uint64
-	// OldVersion is how many of the accepted ones were signed in version 1.
-	OldVersion uint64
 }
 
 // counters are Counts that many goroutines count in.
 type counters struct {
 	accepted, relayed, bytes atomic.Uint64
-	oldVersion               atomic.Uint64
 	refused                  [wire.Refusals]atomic.Uint64
 }
 
@@ -28,14 +25,10 @@ func (i *counters) took(m *wire.Message, size int) {
 	if m.Via != "" {
 		i.relayed.Add(1)
 	}
-	if m.Signature.Version == 1 {
-		i.oldVersion.Add(1)
-	}
 }
 
 func (i *counters) snapshot() (out Counts) {
 	out.Accepted, out.Relayed, out.Bytes = i.accepted.Load(), i.relayed.Load(), i.bytes.Load()
-	out.OldVersion = i.oldVersion.Load()
 	for r := range out.Refused {
 		out.Refused[r] = i.refused[r].Load()
 	}

@@ -7,7 +7,7 @@ import (
 
 var (
 	nodeProbesSent = series.NewFamily("netchecker_node_probes_sent_total",
-		"Regular probes from the node to other nodes, and from them to it. Agents before 2.2.0 count none.",
+		"Regular probes from the node to other nodes, and from them to it.",
 		[]string{"node", "network"})
 	nodeProbesLost = series.NewFamily("netchecker_node_probes_lost_total",
 		"Regular probes from and to the node that got no answer.",

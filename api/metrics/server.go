@@ -7,7 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"netchecker/api"
+	"netchecker/api/intake"
 	"netchecker/api/metrics/series"
+	"netchecker/api/trust"
 	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/mesh"
@@ -21,12 +23,12 @@ type Source interface {
 	View() *mesh.View
 	AgentSeries(ctx context.Context) ([]api.AgentSeries, error)
 	AbsentServices(view *mesh.View) []mesh.ServiceResult
-	Reports() api.Intake
-	Rows() api.Intake
+	Reports() intake.Counts
+	Rows() intake.Counts
 	StoreErr() error
 	PodsStale() error
 	StoreStats() api.StoreStats
-	Conflicts() map[string]api.Conflict
+	Conflicts() map[string]trust.Conflict
 	Findings() []diagnose.Finding
 	Alerting() api.Alerting
 	Coverage() *coverage.Report
@@ -34,7 +36,7 @@ type Source interface {
 	Checkpoint() api.CheckpointStatus
 	HistoryErr() error
 	HistoryDamaged() uint64
-	Enrolments() api.Enrolments
+	Enrolments() trust.Enrolments
 	CountRefusedAgents() int
 	Deliveries() []api.Deliveries
 	DiagnosisPanics() uint64
@@ -107,9 +109,6 @@ var (
 		"Bytes of accepted rows, compressed as they arrived.", nil, nil)
 	rowsRefused = prometheus.NewDesc("netchecker_rows_refused_total",
 		"Refused rows, by reason.", []string{"reason"}, nil)
-	oldSignatures = prometheus.NewDesc("netchecker_v1_signatures_accepted_total",
-		"Accepted rows and reports with a version 1 signature. It stops growing once all agents are upgraded.",
-		nil, nil)
 	reportsAccepted = prometheus.NewDesc("netchecker_reports_accepted_total",
 		"Reports accepted from agents.", nil, nil)
 	reportsRelayed = prometheus.NewDesc("netchecker_reports_relayed_total",
@@ -182,7 +181,6 @@ func (c *ServerCollector) export(
 	series.Gauge(ch, conflicts, float64(len(c.source.Conflicts())))
 	collectIntake(ch, c.source.Rows(), rowsAccepted, rowsRelayed, rowsBytes, rowsRefused)
 	collectIntake(ch, c.source.Reports(), reportsAccepted, reportsRelayed, reportsBytes, reportsRefused)
-	series.Counter(ch, oldSignatures, c.source.Rows().OldVersion+c.source.Reports().OldVersion)
 	series.Counter(ch, connectionsEvicted, c.source.ConnectionsEvicted())
 	series.Gauge(ch, refusedAgents, float64(c.source.CountRefusedAgents()))
 	collectEnrolments(ch, c.source.Enrolments())
@@ -240,7 +238,7 @@ func countNodes(known []mesh.AgentView) (n int) {
 	return n
 }
 
-func collectIntake(ch chan<- prometheus.Metric, in api.Intake, accepted, relayed, size, refused *prometheus.Desc) {
+func collectIntake(ch chan<- prometheus.Metric, in intake.Counts, accepted, relayed, size, refused *prometheus.Desc) {
 	series.Counter(ch, accepted, in.Accepted)
 	series.Counter(ch, relayed, in.Relayed)
 	series.Counter(ch, size, in.Bytes)

@@ -10,7 +10,7 @@ import (
 
 var (
 	serviceProbesSent = prometheus.NewDesc("netchecker_service_probes_sent_total",
-		"Regular probes of a service by all agents of a network. Agents before 2.2.0 count none.",
+		"Regular probes of a service by all agents of a network.",
 		[]string{"network", "service", "kind"}, nil)
 	serviceProbesLost = prometheus.NewDesc("netchecker_service_probes_lost_total",
 		"Regular probes of a service that got no answer or a wrong one.",

@@ -195,7 +195,7 @@ func serviceTexts(s *probe.Service, accepted string) []string {
 const maxUnproven = 5
 
 // unproven names the live agents that have not proven in gossip who they are, "" for none: they have not
-// enrolled yet, run an old version, or are somebody else.
+// enrolled yet, or are somebody else.
 func (m *Matrix) unproven() string {
 	if !m.Proves {
 		return ""

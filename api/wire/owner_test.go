@@ -24,7 +24,7 @@ func TestOwnerMAC_ProvesTheOwnerOfOneMessageToOneServer(t *testing.T) {
 	other, otherPublic := meet(2)
 	text := owner.Sign(ForRow, "signature")
 	if len(text) > MaxOwner {
-		t.Errorf("%d characters: released relays refuse it", len(text))
+		t.Errorf("%d characters: relays refuse it", len(text))
 	}
 	for range 2 { // each pushes the other out of the cache
 		for o, want := range map[*OwnerMAC]mesh.PublicKey{owner: public, other: otherPublic} {

@@ -35,8 +35,8 @@ func TestAServerKeyIsVouchedFor(t *testing.T) {
 	}{
 		"the authority's":                     {known, shown(authority), true},
 		"two authorities', during a rotation": {known, shown(other, authority), true},
-		"an old server's, to whom knows none": {nil, shown(), true},
-		"an old server's":                     {known, shown(), false},
+		"unvouched, no authority known":       {nil, shown(), true},
+		"unvouched":                           {known, shown(), false},
 		"a thief's with his own authority":    {known, shown(other), false},
 		"a thief's with his own key":          {known, moved, false},
 		"signed for another question":         {known, replayed, false},

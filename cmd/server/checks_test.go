@@ -174,8 +174,8 @@ func TestJudgePolicy_NamesThePortOnlyIfARuleIsEnforced(t *testing.T) {
 		want                mesh.PolicyState
 	}{
 		"no answer yet":       {nil, true, true, mesh.PolicyUnknown},
-		"a released canary":   {&service.PolicyAnswer{}, true, true, mesh.PolicyAbsent},
-		"a released policy":   {denied, false, true, mesh.PolicyAbsent},
+		"no policy port":      {&service.PolicyAnswer{}, true, true, mesh.PolicyAbsent},
+		"not admitted":        {denied, false, true, mesh.PolicyAbsent},
 		"unreadable policies": {denied, false, false, mesh.PolicyUnknown},
 		"no enforcement":      {reached, true, true, mesh.PolicyUnenforced},
 		"enforcement":         {denied, true, true, mesh.PolicyEnforced},

@@ -36,6 +36,23 @@ func ackOf(u *mesh.Update, nodes int) mesh.Ack {
 	return ack
 }
 
+func TestSender_SendsFullUpdatesWhileUnconfirmed(t *testing.T) {
+	s, row := NewSender(senderStart, 1, 3), columns{}
+	first := s.Next(s.Due(), mesh.Row{Sequence: 1}, row)
+	s.Acked(senderStart, ackOf(first, 3))
+	s.Next(s.Due(), mesh.Row{Sequence: 2}, row)
+	for sequence := uint64(3); sequence < 6; sequence++ {
+		answered := s.Due()
+		s.Unconfirmed(answered)
+		if due := s.Due(); !due.After(answered) {
+			t.Errorf("update %d is due at once", sequence)
+		}
+		if !s.Next(s.Due(), mesh.Row{Sequence: sequence}, row).IsFull() {
+			t.Errorf("update %d is a delta", sequence)
+		}
+	}
+}
+
 // Updates and answers get lost, answers are to copies, the server restarts, and the row changes all the time.
 func TestSender_ServerHasTheRowAfterEachUpdateThatItApplies(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))

@@ -253,7 +253,7 @@ func TestUnfinishedMessagesTakeNoMemory(t *testing.T) {
 	})
 }
 
-// TestMemberlistsOwnEncryptionIsOurs joins members of earlier versions, whose memberlist encrypts itself.
+// TestMemberlistsOwnEncryptionIsOurs joins members whose memberlist encrypts itself.
 func TestMemberlistsOwnEncryptionIsOurs(t *testing.T) {
 	t.Parallel()
 	g := startKeyed(t, 0)

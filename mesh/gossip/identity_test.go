@@ -171,7 +171,7 @@ func TestNobodySpeaksForAProvenMember(t *testing.T) {
 			func() []byte { return elsewhere.SealMeta(identityOf(elsewhere, 99, nil), false) }, mesh.RefusedUnproven},
 		"a newer start in its place": {victim.Name, victim,
 			func() []byte { return inPlace.SealMeta(identityOf(inPlace, 99, nil), false) }, mesh.RefusedUnproven},
-		"data of an old version": {victim.Name, elsewhere,
+		"data without a seal": {victim.Name, elsewhere,
 			func() []byte { return elsewhere.AppendMeta(nil) }, mesh.RefusedUnproven},
 		"data of a version of tomorrow": {victim.Name, victim, func() []byte { return []byte("\x09 of tomorrow") },
 			mesh.RefusedUnproven},
@@ -261,7 +261,7 @@ func TestMadeUpMembersAreFew(t *testing.T) {
 	})
 }
 
-// A rolling update has old members, new ones that are not enrolled, and proven ones, and no authority is
+// A rolling update has bare members, keyed ones that are not enrolled, and proven ones, and no authority is
 // known to the old.
 func TestOldAndNewMembersAreOneMesh(t *testing.T) {
 	bubble(t, func(t *testing.T, net *memnet) {

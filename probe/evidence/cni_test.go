@@ -16,7 +16,7 @@ func TestRecording_AppendsCNIDrops(t *testing.T) {
 	}
 	b := (&Recording{ID: 7, CNIDrops: &CNIDrops{5, []DropSeries{hostile, denied}}}).Append(nil)
 	if !bytes.HasPrefix(b, old) {
-		t.Error("released servers cannot read the recording")
+		t.Error("the drops change the start of the recording")
 	}
 	got, err := ParseRecording(b)
 	if err != nil || !reflect.DeepEqual(got.CNIDrops, &CNIDrops{5, []DropSeries{denied}}) {

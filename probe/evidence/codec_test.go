@@ -226,10 +226,12 @@ func tagOf(part string) byte {
 }
 
 func TestSectionsAreInTheOrderOfTheirTags(t *testing.T) {
+	last := byte(0)
 	for i, row := range sections {
-		if int(row.tag) != i+1 {
+		if row.tag <= last {
 			t.Errorf("section %d (%s) has tag %d: a reader refuses what is out of order", i, row.part, row.tag)
 		}
+		last = row.tag
 	}
 }
 

@@ -64,7 +64,7 @@ func TestHeldService_ReportsAResetOnlyIfTheSameServerAnswers(t *testing.T) {
 	}
 }
 
-func TestHeldService_ConcludesNothingFromAReleasedServer(t *testing.T) {
+func TestHeldService_ConcludesNothingWithoutHeartbeats(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	check := HeldService(netip.MustParseAddrPort(server.Listener.Addr().String()), false)

@@ -23,7 +23,7 @@ func TestCanaryPolicy_FailsOnlyBesideAnOpenPort(t *testing.T) {
 		"denied":                 {true, true, false, own, probe.Failing, probe.ReasonNone},
 		"denied beside a proxy":  {true, true, false, "127.0.0.6", probe.Failing, probe.ReasonNone},
 		"masqueraded":            {true, true, false, "10.244.1.0", probe.Failing, probe.ReasonMasqueraded},
-		"a released canary":      {true, false, false, "", probe.Unknown, probe.ReasonNone},
+		"no policy port":         {true, false, false, "", probe.Unknown, probe.ReasonNone},
 		"a canary that has gone": {false, true, false, own, probe.Unknown, probe.ReasonNone},
 	} {
 		addrOf := func(s *httptest.Server) netip.AddrPort { return netip.MustParseAddrPort(s.Listener.Addr().String()) }

@@ -42,10 +42,12 @@ func TestDataDir_OpensWhole(t *testing.T) {
 			t.Parallel()
 			files := r.recorded(t)
 			dir := copyDataDir(t, files)
+			want := parseLines(readFile(t, files, answersFile))
+			maps.DeleteFunc(want, isUnstored)
 			for range 2 { // the first start may convert the files
 				c := newCluster(t, 0)
 				stop := c.serveInProcess(dir)
-				wantAll(t, c.answers(files), parseLines(readFile(t, files, answersFile)))
+				wantAll(t, c.answers(files), want)
 				_, metrics := c.get("/metrics")
 				damaged := damageCounter.FindAllStringSubmatch(metrics, -1)
 				if len(damaged) == 0 {
@@ -98,6 +100,11 @@ func (c *cluster) serveInProcess(dir string) (stop func()) {
 // dateOfObservation matches what a restored finding adds to its text once the archive is half a day old.
 var dateOfObservation = regexp.MustCompile(`(last observed at )\d{4}-\d\d-\d\d `)
 
+// unstoredValues depend on the time of the query, or only repeat or sum up other values of a matrix.
+var unstoredValues = regexp.MustCompile(`\.(kept\.until|generated_at) |^matrix\S+ \.(marked_pairs\[|state )`)
+
+func isUnstored(line string, _ bool) bool { return unstoredValues.MatchString(line) }
+
 // answers returns every value in the server's answers to the recorded queries.
 func (c *cluster) answers(files fs.FS) lines {
 	values := lines{}
@@ -109,9 +116,7 @@ func (c *cluster) answers(files fs.FS) lines {
 		_, body := c.get(path)
 		values.addDocument(c.t, query, dateOfObservation.ReplaceAllString(body, "$1"))
 	}
-	maps.DeleteFunc(values, func(line string, _ bool) bool { // these depend on the time of the query
-		return strings.Contains(line, ".kept.until ") || strings.Contains(line, ".generated_at ")
-	})
+	maps.DeleteFunc(values, isUnstored)
 	return values
 }
 

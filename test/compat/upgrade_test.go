@@ -34,6 +34,7 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 		u.awaitHealthy("the release alone")
 	}
 	t.Run("server first", func(t *testing.T) {
+		t.Parallel()
 		u := newUpgrade(t)
 		start(u)
 		u.replaceServer()
@@ -42,6 +43,7 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 		u.wantFindingsEver()
 	})
 	t.Run("agents first", func(t *testing.T) {
+		t.Parallel()
 		u := newUpgrade(t)
 		start(u)
 		u.replaceAgents()
@@ -50,6 +52,7 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 		u.wantFindingsEver()
 	})
 	t.Run("during a fault", func(t *testing.T) {
+		t.Parallel()
 		u := newUpgrade(t)
 		start(u)
 		dead, others := u.agents[5], u.agents[:5]
@@ -68,6 +71,7 @@ func TestUpgrade_FromTheLastRelease(t *testing.T) {
 	// update.
 	for _, status := range []int{http.StatusBadRequest, http.StatusOK} {
 		t.Run(fmt.Sprint("after a proxy's ", status), func(t *testing.T) {
+			t.Parallel()
 			u := newUpgrade(t)
 			u.serverFlags = append(u.serverFlags, "-gossip-port=0") // agents must not learn the server's own address
 			proxy := u.interpose()

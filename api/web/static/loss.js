@@ -59,7 +59,7 @@ function content({ area, node }) {
     smokeLegend(),
     area.nodes.length > 0
       ? ranking('node', area.nodes, area.cluster, place => link(place.node, { plot: place.node }))
-      : note('A minute appears when it has ended. Agents before release 2.2.0 send no counts.'),
+      : note('A minute appears when it has ended.'),
     area.zones.length > 1 &&
       ranking('zone', area.zones, area.cluster, place => link(place.zone, { zone: place.zone, plot: '' })),
     area.cluster?.lost > 0 &&

@@ -3,7 +3,7 @@ import { el } from './dom.js';
 import { nameList } from './format.js';
 import { locked } from './password.js';
 
-/** remedy folds each alternative. Findings of older releases have two texts in place of steps. */
+/** remedy folds each alternative. Findings that early releases stored have two texts in place of steps. */
 export function remedy(f) {
   if (f.brief) return locked('The steps and the evidence');
   if (!f.remedy) return [instruction('To do', { text: f.remediation }), instruction('Check', { text: f.check })];

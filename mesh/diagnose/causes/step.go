@@ -4,7 +4,7 @@ package causes
 type Step struct {
 	Action Action `json:"action"`
 	// If makes the step an alternative: it applies only if the preceding Identify step prints this word on a line.
-	// Only findings of release 2.3.0 have it.
+	// Only findings that release 2.3.0 stored have it.
 	If    string `json:"if,omitempty"`
 	Place Place  `json:"place"`
 	// Nodes are those that Place refers to, or that a command from anywhere inspects or whose pods it restarts.

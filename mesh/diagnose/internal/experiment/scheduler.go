@@ -69,7 +69,7 @@ type run struct {
 	deadline time.Time
 }
 
-// CanTakePart reports whether an agent reports and runs experiments. Those before release 2.1.0 do not.
+// CanTakePart reports whether an agent reports and runs experiments. One that probes only with TCP does not.
 func CanTakePart(v *mesh.View, agent mesh.Key) bool {
 	i, isKnown := v.Find(agent)
 	if !isKnown {
@@ -231,7 +231,7 @@ func (s *Scheduler) plan(v *mesh.View, now time.Time, request Request) *run {
 
 func (r *run) sendsOf(agent mesh.Key) (sends []evidence.Send) {
 	isIPv6 := r.Family == mesh.IPv6
-	if agent == r.From && r.Service != "" { // without To, an older agent sends nothing
+	if agent == r.From && r.Service != "" {
 		sends = append(sends, evidence.Send{Service: r.Service, Probe: r.Probe, Slots: r.failing})
 	} else if agent == r.From {
 		sends = append(sends, evidence.Send{To: r.To.ID(), IPv6: isIPv6, Probe: r.Probe, Slots: r.failing})

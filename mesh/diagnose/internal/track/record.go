@@ -20,7 +20,7 @@ type Record struct {
 	Labels finding.Labels `json:"labels"`
 	Since  time.Time      `json:"since"`
 	Opened time.Time      `json:"opened"`
-	// Grown is when it last reached a further node; zero in the records of releases up to 2.4.0.
+	// Grown is when it last reached a further node; zero in the earliest stored records.
 	Grown time.Time `json:"grown,omitzero"`
 	// Change and Heirs are what has become of its machines.
 	Change Change   `json:"change,omitempty"`
