@@ -28,6 +28,7 @@ func TestNodesAndAgentsAreAnnotated(t *testing.T) {
 		if status, body := f.post(rowPath(a), string(c.encode(c.row(a, nil), true))); status != 200 {
 			t.Fatal(status, body)
 		}
+		f.report(a, 1)
 	}
 	type node struct {
 		Name               string

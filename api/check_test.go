@@ -138,6 +138,7 @@ func TestConnectivityCheck_ListsAnAgentThatNeedsARelay(t *testing.T) {
 	atNode1.Severity, atNode1.Title = causes.Critical, "node1 is cut off"
 	accepted := atNode1
 	accepted.Accepted = &mesh.AcceptedEntry{Reason: "DMZ"}
+	const headline = `node1 is cut off; look up /api/v1/matrix",`
 	const lists = `"Absent":[],"Outdated":["agent-pod-1"]}`
 	for name, tt := range map[string]struct {
 		isRelayed bool
@@ -147,7 +148,7 @@ func TestConnectivityCheck_ListsAnAgentThatNeedsARelay(t *testing.T) {
 		text      string
 	}{
 		"relayed":                  {true, 0, nil, 400, originalMessage + lists},
-		"with a finding":           {true, 0, []diagnose.Finding{atNode1}, 400, `off; look up /api/v1/matrix",` + lists},
+		"with a finding":           {true, 0, []diagnose.Finding{atNode1}, 400, headline + lists},
 		"with an accepted finding": {true, 0, []diagnose.Finding{accepted}, 200, "All 4 pods"},
 		"direct to another server": {false, 0, nil, 200, "All 4 pods"},
 		"with a working endpoint":  {true, 1, nil, 200, "All 4 pods"},

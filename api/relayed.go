@@ -17,6 +17,15 @@ func failsPing(r *wire.Record) bool {
 	return r.Network != "" && len(r.NetworkProbes) > 0 && r.NetworkProbes[0].ConnectionResult == 0
 }
 
+func hasAcceptedFinding(node string, findings []diagnose.Finding) bool {
+	for i := range findings {
+		if f := &findings[i]; f.Accepted != nil && show.IsAbout(f, node) {
+			return true
+		}
+	}
+	return false
+}
+
 // followRelayed keeps attendance.relayedSince current while no client asks.
 func (s *Server) followRelayed(ctx context.Context, records []*wire.Record) error {
 	last := s.attended.Load()
@@ -36,7 +45,7 @@ func (s *Server) addUnreachable(a, last *attendance, view *mesh.View) {
 	}
 	a.relayedSince = map[string]time.Time{}
 	agents := view.Agents()
-	accepted := slices.DeleteFunc(slices.Clone(s.Findings()), func(f diagnose.Finding) bool { return f.Accepted == nil })
+	findings := s.Findings()
 	for _, r := range a.records {
 		i, isKnown := view.Find(r.Key())
 		if !isKnown || !failsPing(r) || agents[i].Report != mesh.Reporting || agents[i].Via == "" {
@@ -47,9 +56,8 @@ func (s *Server) addUnreachable(a, last *attendance, view *mesh.View) {
 			since = last.relayedSince[r.Name]
 		}
 		a.relayedSince[r.Name] = since
-		isAccepted := slices.ContainsFunc(accepted, func(f diagnose.Finding) bool { return show.IsAbout(&f, r.NodeName) })
 		_, isOutdated := slices.BinarySearch(a.outdated, r.Name)
-		if a.at.Sub(since) > r.Interval() && !isAccepted && !isOutdated {
+		if a.at.Sub(since) > r.Interval() && !isOutdated && !hasAcceptedFinding(r.NodeName, findings) {
 			a.unreachable = append(a.unreachable, r.Name)
 		}
 	}

@@ -768,7 +768,7 @@ func TestTheMatrixIsReadBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"all"}, "detail": {"full"}})
-	if err != nil || m.State != "unknown" || len(m.Nodes) != 1 ||
+	if err != nil || m.State != s.Judge(t.Context(), s.View(), nil).State.String() || len(m.Nodes) != 1 ||
 		m.Nodes[0].Agents["pod"].State != "reporting" || m.Pairs == nil {
 		t.Errorf("%v %+v", err, m)
 	}

@@ -105,7 +105,8 @@ func fetch(ctx context.Context, client *http.Client, url string) ([]byte, error)
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
+	namesFault := answer.StatusCode == http.StatusBadRequest && bytes.HasPrefix(body, []byte(`{"Message":`))
+	if err == nil && answer.StatusCode != http.StatusOK && !namesFault {
 		err = fmt.Errorf("status %d", answer.StatusCode)
 	}
 	return body, err

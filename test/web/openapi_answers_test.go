@@ -56,6 +56,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 		defer r.Body.Close()
 		return r.StatusCode == http.StatusOK
 	})
+	d.ask(http.MethodGet, "/api/v1/connectivity_check", nil, 200)
 	d.wellAsked()
 	s.looksBack()
 	for _, fault := range []string{
@@ -67,6 +68,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 		return bytes.Contains(d.ask(http.MethodGet, "/api/v1/findings", nil, 200), []byte(`"severity":"critical"`))
 	})
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", report, 200) // the first may be outdated by now
+	d.ask(http.MethodGet, "/api/v1/connectivity_check", nil, 400)
 	d.wellAsked()
 	for _, path := range []string{
 		"/api/v1/matrix?at=2s", "/api/v1/overview?at=2s", "/api/v1/findings?at=2s", "/api/v1/explain?node=node3&at=2s",
@@ -163,7 +165,7 @@ func (d *described) wellAsked() {
 		"/api/v1/probes", "/api/v1/probes?node=node3&at=1m", "/api/v1/probes?zone=zone-a&since=1d&step=1h&sort=rtt",
 		"/api/v1/history?since=15m&limit=10&state=failing",
 		"/api/v1/history?source=node3&path=pod-to-pod&until=1s", "/api/v1/agents", "/api/v1/agents/",
-		"/api/v1/agents/agent-pod-1", "/api/v1/connectivity_check",
+		"/api/v1/agents/agent-pod-1",
 		"/api/v1/ping", "/api/v1/", "/api/v1/openapi.yaml", "/healthz", "/readyz", "/", "/metrics",
 	} {
 		d.ask(http.MethodGet, path, nil, 200)

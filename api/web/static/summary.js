@@ -28,7 +28,7 @@ function stateText(model, lost, at) {
   if (['reports', 'diagnosis', 'absences'].includes(reason) || (reason === 'paths' && !model.agents.expected))
     return `The state is ${state}: ${text}.`;
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
-  const isClean = sum.total > 0 && sum.ok + sum.accepted + model.excused >= sum.total;
+  const isClean = sum.total > 0 && !sum.failing && !sum.degraded && sum.unknown <= model.excused;
   if (isClean && (state === 'ok' || reason === 'finding')) {
     const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents ${are} excused or have left` : '';
     if (sum.accepted) return `${number(sum.ok)} of ${paths} ${are} ok, ${number(sum.accepted)} accepted${left}.`;
