@@ -101,7 +101,8 @@ func (c *cluster) serveInProcess(dir string) (stop func()) {
 var dateOfObservation = regexp.MustCompile(`(last observed at )\d{4}-\d\d-\d\d `)
 
 // unstoredValues depend on the time of the query, or only repeat or sum up other values of a matrix.
-var unstoredValues = regexp.MustCompile(`\.(kept\.until|generated_at) |^matrix\S+ \.(marked_pairs\[|state )`)
+var unstoredValues = regexp.MustCompile(
+	`\.(kept\.until|generated_at) |^matrix\S+ \.(marked_pairs\[|state |verdict_summary )`)
 
 func isUnstored(line string, _ bool) bool { return unstoredValues.MatchString(line) }
 
