@@ -232,7 +232,8 @@ func TestARelayIsBelievedOnlyWithTheMeshKey(t *testing.T) {
 	via := func(k *wire.Keys) string {
 		row := c.row(c.agents[0], nil)
 		body := c.encode(row, true)
-		s := keys.SignFor(f.server.Session(), wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body).String()
+		a := row.Source
+		s := keys.SignFor(f.server.Session(), wire.ForRow, a.Name, a.Boot, row.Sequence, body).String()
 		header := wire.SignVia(k, peer, s, body).String()
 		status, answer := f.post(rowPath(row.Source), string(body), wire.SignatureHeader, s, wire.ViaHeader, header)
 		if status != 200 {

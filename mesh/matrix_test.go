@@ -74,7 +74,9 @@ func lost(age time.Duration) (s [probe.Kinds]probe.Status) {
 	return s
 }
 
-func (c *cluster) row(a Agent, verdict func(to Key) [probe.Kinds]probe.Status, heard func(from Key) probe.Heard) *sentRow {
+func (c *cluster) row(
+	a Agent, verdict func(to Key) [probe.Kinds]probe.Status, heard func(from Key) probe.Heard,
+) *sentRow {
 	c.seq++
 	r := newSentRow(a, c.table)
 	r.Sequence, r.Interval = c.seq, time.Second

@@ -131,8 +131,8 @@ func mayLoseRequests(p *Path, k probe.Kind) bool {
 	return p.Probes[k].State == probe.Failing && (k == probe.UDP || k == probe.MTU && !isExplained)
 }
 
-// mayLoseReplies reports whether a probe's own outcome fits the loss of its replies. A destination may call a rare probe
-// heard for a while after the last one arrived.
+// mayLoseReplies reports whether a probe's own outcome fits the loss of its replies. A destination may call a rare
+// probe heard for a while after the last one arrived.
 func mayLoseReplies(p *Path, k probe.Kind) bool {
 	isUDPLost := p.Probes[probe.UDP].Return != 0 && p.Probes[probe.UDP].Return != probe.LossUnknown
 	code := p.Probes[k].Code

@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"netchecker/api"
-	"netchecker/api/intake"
 	"netchecker/api/metrics/series"
 	"netchecker/api/trust"
 	"netchecker/api/verdict"
@@ -48,10 +47,10 @@ func (s *source) View() *mesh.View { return s.matrix.View(s.now) }
 func (s *source) AgentSeries(context.Context) ([]api.AgentSeries, error) {
 	return s.series, s.err
 }
-func (s *source) NetworkName() string    { return s.network }
-func (s *source) Reports() intake.Counts { return intake.Counts{Accepted: 12, Bytes: 40000} }
-func (s *source) Rows() intake.Counts {
-	in := intake.Counts{Accepted: 700, Relayed: 3, Bytes: 99}
+func (s *source) NetworkName() string { return s.network }
+func (s *source) Reports() api.Intake { return api.Intake{Accepted: 12, Bytes: 40000} }
+func (s *source) Rows() api.Intake {
+	in := api.Intake{Accepted: 700, Relayed: 3, Bytes: 99}
 	in.Refused[wire.Replayed] = 2
 	return in
 }
@@ -67,8 +66,8 @@ func (s *source) StoreStats() api.StoreStats {
 		Kind: "etcd", Writes: 5, Errors: 1, Damaged: 4, Unwritten: 2, Age: 1500 * time.Millisecond, Bound: time.Second,
 	}
 }
-func (s *source) Enrolments() trust.Enrolments {
-	e := trust.Enrolments{Enabled: true, Granted: 6, Waiting: 3}
+func (s *source) Enrolments() api.Enrolments {
+	e := api.Enrolments{Enabled: true, Granted: 6, Waiting: 3}
 	e.Refused[trust.EnrolToken] = 2
 	return e
 }
@@ -97,8 +96,8 @@ func (s *source) Coverage() *coverage.Report   { return s.coverage }
 func (s *source) HistoryErr() error            { return nil }
 func (s *source) HistoryDamaged() uint64       { return 3 }
 func (s *source) Findings() []diagnose.Finding { return s.open }
-func (s *source) Conflicts() map[string]trust.Conflict {
-	return map[string]trust.Conflict{"agent-pod-1": {}}
+func (s *source) Conflicts() map[string]api.Conflict {
+	return map[string]api.Conflict{"agent-pod-1": {}}
 }
 
 func agent(node int, network mesh.Network) mesh.Agent {

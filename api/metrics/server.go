@@ -7,9 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"netchecker/api"
-	"netchecker/api/intake"
 	"netchecker/api/metrics/series"
-	"netchecker/api/trust"
 	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/mesh"
@@ -23,12 +21,12 @@ type Source interface {
 	View() *mesh.View
 	AgentSeries(ctx context.Context) ([]api.AgentSeries, error)
 	AbsentServices(view *mesh.View) []mesh.ServiceResult
-	Reports() intake.Counts
-	Rows() intake.Counts
+	Reports() api.Intake
+	Rows() api.Intake
 	StoreErr() error
 	PodsStale() error
 	StoreStats() api.StoreStats
-	Conflicts() map[string]trust.Conflict
+	Conflicts() map[string]api.Conflict
 	Findings() []diagnose.Finding
 	Alerting() api.Alerting
 	Coverage() *coverage.Report
@@ -36,7 +34,7 @@ type Source interface {
 	Checkpoint() api.CheckpointStatus
 	HistoryErr() error
 	HistoryDamaged() uint64
-	Enrolments() trust.Enrolments
+	Enrolments() api.Enrolments
 	CountRefusedAgents() int
 	Deliveries() []api.Deliveries
 	DiagnosisPanics() uint64
@@ -238,7 +236,7 @@ func countNodes(known []mesh.AgentView) (n int) {
 	return n
 }
 
-func collectIntake(ch chan<- prometheus.Metric, in intake.Counts, accepted, relayed, size, refused *prometheus.Desc) {
+func collectIntake(ch chan<- prometheus.Metric, in api.Intake, accepted, relayed, size, refused *prometheus.Desc) {
 	series.Counter(ch, accepted, in.Accepted)
 	series.Counter(ch, relayed, in.Relayed)
 	series.Counter(ch, size, in.Bytes)

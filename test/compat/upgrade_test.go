@@ -125,7 +125,9 @@ type proxy struct {
 func (c *cluster) interpose() *proxy {
 	p := &proxy{wholeRows: map[string]bool{}}
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.endpoint()})
-	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) {
+		w.WriteHeader(http.StatusBadGateway)
+	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if status := p.statusFor(r); status != 0 {
 			http.Error(w, "{}", status)

@@ -6,11 +6,11 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"netchecker/api/wire"
-	"netchecker/mesh"
 )
 
 // Recorder is the transport of a reverse proxy in front of a server that runs without authentication.
@@ -40,7 +40,7 @@ func (r *Recorder) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
 	request.Body = io.NopCloser(bytes.NewReader(body))
 	response, err := r.server.RoundTrip(request)
-	if err != nil || response.StatusCode != http.StatusOK || !mesh.IsUpdate(body) {
+	if err != nil || response.StatusCode != http.StatusOK || !strings.HasSuffix(request.URL.Path, "/row") {
 		return response, err
 	}
 	answer, err := withholdIndex(response)

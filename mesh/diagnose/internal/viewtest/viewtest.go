@@ -10,7 +10,6 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/support/model"
 )
 
 // Mesh has the nodes node1, node2 and so on, each with two agents that have just reported.
@@ -60,30 +59,31 @@ func (m Mesh) View(t testing.TB) *mesh.View {
 	}
 	roster := registry.Roster()
 	matrix.SetRoster(roster, now)
-	table, err := mesh.TableOf(roster)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, member := range roster.Agents {
-		if err := m.row(member.Agent, table).Send(matrix, now); err != nil {
+		if _, err := matrix.Apply(m.update(member.Agent, roster), "", now); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return matrix.View(now)
 }
 
-func (m Mesh) row(source mesh.Agent, table *mesh.Table) *model.Row {
-	row := model.NewRow(source, table)
-	row.Interval, row.Turn, row.Sequence = time.Second, probe.LeastPeriod, 1
+// update returns the first update of an agent.
+func (m Mesh) update(source mesh.Agent, roster *mesh.Roster) *mesh.Update {
+	u := &mesh.Update{Head: mesh.Row{Source: source, Interval: time.Second, Turn: probe.LeastPeriod, Sequence: 1}}
 	if m.Head != nil {
-		m.Head(&row.Row)
+		m.Head(&u.Head)
 	}
-	for column := range table.Len() {
-		if to := table.Dest(column).Key; to != source.Key {
-			row.Set(column, m.statuses(source.Key, to))
+	for _, to := range roster.Agents {
+		if to.Key == source.Key {
+			continue
+		}
+		id, statuses := mesh.DestID{Agent: to.ID()}, m.statuses(source.Key, to.Key)
+		u.Changes = append(u.Changes, mesh.Change{Dest: id, Cell: mesh.PackCell(statuses)})
+		if detail, isNeeded := mesh.PackDetail(0, statuses); isNeeded {
+			u.Details = append(u.Details, mesh.DestDetail{ID: id, Detail: detail})
 		}
 	}
-	return row
+	return u
 }
 
 func (m Mesh) statuses(from, to mesh.Key) *[probe.Kinds]probe.Status {
