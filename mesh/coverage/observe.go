@@ -122,15 +122,33 @@ func missingAgents(in Input, network mesh.Network) (list []observation) {
 			o.remedy += " If PodSecurity rejects the pods, label the namespace " +
 				"pod-security.kubernetes.io/enforce=privileged."
 		}
-		return []observation{o}
+		return append(fullNodes(in, network, running), o)
 	}
+	list = fullNodes(in, network, running)
 	o := observation{blocking: true, summary: fmt.Sprintf("No agent runs in the %s network of {nodes}.", network),
 		remedy: "For the reason, look for a pending agent pod, and run: " + describe + "."}
 	for _, k := range in.Cluster.Scheduled {
-		if runs, hasPod := running[k.Node]; k.Network == network && !runs {
+		if runs, hasPod := running[k.Node]; k.Network == network && !runs && in.Cluster.Shortages[k] == "" {
 			o.key, o.grace = key{Node, network.String(), k.Node}, graceFor(hasPod)
 			list = append(list, o)
 		}
+	}
+	return list
+}
+
+// fullNodes returns the nodes that have no room for an agent. Agents preempt no pod, so waiting would not help.
+func fullNodes(in Input, network mesh.Network, running map[string]bool) (list []observation) {
+	for k, reason := range in.Cluster.Shortages {
+		if k.Network != network || running[k.Node] {
+			continue
+		}
+		_, isAbsent := in.AbsentNodes[k.Node]
+		list = append(list, observation{
+			key: key{Node, network.String(), k.Node}, blocking: true, urgent: !isAbsent, grace: settleGrace,
+			summary: fmt.Sprintf("No agent runs in the %s network of {nodes}, where the scheduler finds no room (%s).",
+				network, reason),
+			remedy: "Move a pod off each such node, or give the agents a priority class that preempts.",
+		})
 	}
 	return list
 }

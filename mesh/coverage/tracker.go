@@ -35,6 +35,8 @@ type Cluster struct {
 	// Scheduled lists the agents that the DaemonSets should run; it is empty if nodes or DaemonSets are unknown.
 	Scheduled []mesh.Key
 	Denied    []Denial
+	// Shortages has the scheduler's reason for each agent whose node has no room for it, such as "Insufficient cpu".
+	Shortages map[mesh.Key]string
 }
 
 // Pod is an agent's pod. Its Node is empty until it is scheduled.

@@ -70,10 +70,13 @@ func (c *Cluster) Denied() []coverage.Denial {
 func (c *Cluster) Coverage() *coverage.Cluster {
 	pods, err := c.Pods()
 	out := &coverage.Cluster{Namespace: c.namespace, PodsKnown: err == nil, Pods: make([]coverage.Pod, len(pods)),
-		Scheduled: c.Scheduled(), Denied: c.Denied()}
+		Scheduled: c.Scheduled(), Denied: c.Denied(), Shortages: map[mesh.Key]string{}}
 	for i := range pods {
 		p := &pods[i]
 		out.Pods[i] = coverage.Pod{Key: p.Key, Created: p.Created, Running: !p.Running.IsZero()}
+		if p.Shortage.Node != "" {
+			out.Shortages[mesh.Key{Node: p.Shortage.Node, Network: p.Network}] = p.Shortage.Reason
+		}
 		for _, addr := range p.Addrs {
 			out.Pods[i].Families[mesh.IPv4] = out.Pods[i].Families[mesh.IPv4] || addr.Is4()
 			out.Pods[i].Families[mesh.IPv6] = out.Pods[i].Families[mesh.IPv6] || addr.Is6()

@@ -36,6 +36,8 @@ type Pod struct {
 	// container of it does not start, as the kubelet says.
 	Taken   time.Time
 	Waiting string
+	// Shortage is set while the scheduler finds no room for the pod.
+	Shortage Shortage
 	// Terminating says that the pod was told to go.
 	Terminating bool
 	// Deadline is the end of a terminating pod's grace period.
@@ -106,6 +108,7 @@ func trimPod(obj runtime.Object) runtime.Object {
 	out.Labels, out.CreationTimestamp = p.Labels, p.CreationTimestamp
 	out.Spec.NodeName, out.Spec.HostNetwork = p.Spec.NodeName, p.Spec.HostNetwork
 	out.Status.Phase, out.Status.StartTime, out.Status.PodIPs = p.Status.Phase, p.Status.StartTime, p.Status.PodIPs
+	keepShortage(out, p)
 	for i := range p.Spec.Containers {
 		c := &p.Spec.Containers[i]
 		kept := corev1.Container{Image: c.Image, Args: c.Args, Command: c.Command, Env: c.Env, Ports: c.Ports}
@@ -135,6 +138,7 @@ func readPod(obj any) (string, Pod) {
 	out := Pod{Name: p.Name, Key: mesh.Key{Node: p.Spec.NodeName}, Terminating: p.DeletionTimestamp != nil,
 		Running: runningSince(p), Interval: defaultInterval, Labels: p.Labels, HostNetwork: p.Spec.HostNetwork}
 	out.Network, out.Created = networkOf(p), p.CreationTimestamp.Time
+	out.Shortage = shortageOf(p)
 	out.started, out.hasSidecar = lastStart(p, out.Running), len(p.Spec.Containers) > 1
 	if out.Terminating {
 		out.Deadline = p.DeletionTimestamp.Time

@@ -114,8 +114,7 @@ spec:
 `, name, node, replicas)
 }
 
-// addressesAreExhausted fills the store of host-local on one node. A tenant's pod gives a note, and one in
-// kube-system the finding.
+// addressesAreExhausted fills the store of host-local on one node, where a pod of kube-system then cannot start.
 func addressesAreExhausted(t *testing.T, w *world) {
 	victim := w.victim(t)
 	inStore := func(script string) {
@@ -125,21 +124,12 @@ func addressesAreExhausted(t *testing.T, w *world) {
 	}
 	subnet := "10.244." + strings.TrimPrefix(victim.Name, "node") + "."
 	inStore("for i in $(seq 2 254); do [ -e " + subnet + "$i ] || printf leaked >" + subnet + "$i; done")
-	defer w.apply(t, idlePods("waiting", victim.Name, 1))()
-	time.Sleep(2 * time.Minute) // Events count only after this time
-	await(t, "a note names the node", func() error {
-		_, text, err := w.get(t.Context(), "/api/v1/matrix?detail=full")
-		if err == nil && !strings.Contains(text, "Events report pods without a network on "+victim.Name) {
-			return fmt.Errorf("the matrix says: %s", text)
-		}
-		return err
-	})
 	system := strings.Replace(idlePods("waiting", victim.Name, 1), "namespace: default", "namespace: kube-system", 1)
 	defer w.apply(t, system)()
 	w.awaitFindings(t, 2*patience,
 		"New pods get no address on "+victim.Name+". The kubelet cannot set up the network of ")
 	inStore("rm $(grep -lx leaked 10.*)")
-	w.kubectl(t, "rollout", "status", "deployment/waiting", "--timeout=120s")
+	w.kubectl(t, "-n", "kube-system", "rollout", "status", "deployment/waiting", "--timeout=120s")
 	w.awaitFindings(t, 10*time.Minute+patience)
 }
 
@@ -197,11 +187,11 @@ func brokenConnectionsAreListed(t *testing.T, w *world) {
 	w.awaitFindings(t, patience)
 }
 
-// oldManifestsAreGaps removes what the manifests of 2.0.0 lack.
-func oldManifestsAreGaps(t *testing.T, w *world) {
+// missingObjectsAreGaps removes the canary and a right.
+func missingObjectsAreGaps(t *testing.T, w *world) {
 	defer w.deploy(t)
 	w.kubectl(t, "-n", "netchecker", "delete", "cronjob/netchecker-canary", "service/netchecker-canary",
-		"clusterrolebinding/netchecker-server-events")
+		"rolebinding/netchecker-server-events")
 	w.kubectl(t, "-n", "netchecker", "rollout", "restart", "deployment/netchecker-server")
 	w.rolledOut(t)
 	admin := person{w, t, w.Kubeconfig}

@@ -104,7 +104,7 @@ func TestAClusterWithApplications(t *testing.T) {
 		{"AddressesAreExhausted", addressesAreExhausted},
 		{"ChurnIsSilent", churnIsSilent},
 		{"BrokenConnectionsAreListed", brokenConnectionsAreListed},
-		{"OldManifestsAreGaps", oldManifestsAreGaps},
+		{"MissingObjectsAreGaps", missingObjectsAreGaps},
 		{"ChecksCostLittle", checksCostLittle},
 	})
 }

@@ -14,7 +14,14 @@ const (
 	script  = current + "/deploy.sh"
 	dnsRole = "kube-system/netchecker-server-dns"
 	apiRole = "default/netchecker-server-api"
+	// systemEventsRole is in kube-system wherever the server is.
+	systemEventsRole = "kube-system/netchecker-server-system-events"
 )
+
+func usualRoles(namespace string) []string {
+	own := namespace + "/netchecker-server"
+	return []string{own, own + "-events", systemEventsRole, dnsRole, apiRole}
+}
 
 func TestScript_InstallsChangesAndPurges(t *testing.T) {
 	t.Parallel()
@@ -27,7 +34,7 @@ func TestScript_InstallsChangesAndPurges(t *testing.T) {
 		t.Errorf("the hints do not name the first real node:\n%s", out)
 	}
 	c.awaitPods(t, allPods("next", "node1.example.org")...)
-	c.wantRoles(t, "netchecker/netchecker-server", dnsRole, apiRole, "default/netchecker-server-pods")
+	c.wantRoles(t, append(usualRoles("netchecker"), "default/netchecker-server-pods")...)
 	c.awaitRights(t, "netchecker")
 	if c.keys(t, "netchecker") != keys {
 		t.Error("the upgrade replaced the keys")
@@ -70,7 +77,7 @@ func TestScript_InstallsInExistingNamespaces(t *testing.T) {
 	c.awaitPods(t, slices.DeleteFunc(allPods("next", anyNode), func(pod string) bool {
 		return strings.Contains(pod, "hostnet")
 	})...)
-	c.wantRoles(t, "kube-system/netchecker-server", dnsRole, apiRole)
+	c.wantRoles(t, usualRoles("kube-system")...)
 }
 
 func TestHelmAndKustomize_Install(t *testing.T) {
@@ -90,7 +97,7 @@ func TestHelmAndKustomize_Install(t *testing.T) {
 		remedy, _, _ = strings.Cut(remedy, "\n\n")
 		c.run(t, "sh", "-ec", remedy)
 		c.awaitPods(t, allPods("next", anyNode)...)
-		c.wantRoles(t, "netchecker/netchecker-server", dnsRole, apiRole)
+		c.wantRoles(t, usualRoles("netchecker")...)
 		c.awaitRights(t, "netchecker")
 		if c.keys(t, "netchecker") != keys {
 			t.Error("the upgrade replaced the keys")
@@ -111,5 +118,9 @@ func TestHelmAndKustomize_Install(t *testing.T) {
 		c.run(t, "kubectl", "apply", "-k", current+"/base")
 		c.awaitPods(t, allPods("v3.0.0", anyNode)...)
 		c.awaitRights(t, "netchecker")
+		c.run(t, "kubectl", "-n", "netchecker", "create", "configmap", "mine")
+		c.run(t, "kubectl", "delete", "-k", current+"/base")
+		c.awaitRemoval(t)
+		c.run(t, "kubectl", "-n", "netchecker", "get", "configmap", "mine")
 	})
 }
