@@ -14,7 +14,7 @@ func newKeys() *cobra.Command {
 	var onlyPassword bool
 	cmd := &cobra.Command{
 		Use:    "keys",
-		Short:  "Creates the Secrets with the keys and the password in the namespace that it runs in, unless they exist",
+		Short:  "Creates the Secrets with the keys and the password in its own namespace, unless they exist",
 		Hidden: true,
 		Args:   args(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -131,7 +131,7 @@ func TestHelmParts(t *testing.T) {
 				name, spec.PriorityClassName, spec.ImagePullSecrets, spec.Containers[0].ImagePullPolicy)
 		}
 		for _, volume := range spec.Volumes {
-			if volume.Secret != nil && volume.Secret.SecretName != "mine" && volume.Secret.SecretName != passwordSecret {
+			if s := volume.Secret; s != nil && s.SecretName != "mine" && s.SecretName != passwordSecret {
 				t.Errorf("%s: Secret %s", name, volume.Secret.SecretName)
 			}
 		}

@@ -43,7 +43,8 @@ func TestPassword_ComesFromTheJobWithoutACluster(t *testing.T) {
 	wantYAML(t, all[jobKey].(*batchv1.Job).Spec.Template.Spec.Containers[0].Args, "[--only-password]")
 	wantYAML(t, rights("own", all["Role netchecker/netchecker-keys"].(*rbacv1.Role).Rules), "['own: create /secrets']")
 
-	all = rendering{isOffline: true, values: valuesOf(t, "{keys: {existingSecret: mine}, rbac: {create: false}}")}.must(t)
+	withoutRoles := valuesOf(t, "{keys: {existingSecret: mine}, rbac: {create: false}}")
+	all = rendering{isOffline: true, values: withoutRoles}.must(t)
 	if all[jobKey] != nil {
 		t.Error("a Job without rights would fail each sync")
 	}
