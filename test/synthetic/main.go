@@ -33,7 +33,7 @@ func main() {
 	flag.BoolVar(&w.ipv6, "ipv6", false, "give every agent an IPv6 address too")
 	flag.BoolVar(&w.hostsOnly, "hosts", false, "plain hosts: no agents in a pod network")
 	flag.BoolVar(&w.services, "services", false, "agents report service checks")
-	flag.BoolVar(&w.counts, "counts", false, "agents send updates with counts of probes, in place of rows")
+	flag.BoolVar(&w.counts, "counts", false, "agents send counts of probes")
 	flag.DurationVar(&w.every, "interval", 0,
 		"time between two rows of an agent, at most a minute; as real agents when not given")
 	data := flag.String("data-dir", "", "`folder` for what the server keeps")

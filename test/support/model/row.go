@@ -13,15 +13,23 @@ import (
 // head. Its table has the destinations, by whose indexes the paths are set.
 type Row struct {
 	mesh.Row
-	columns      []mesh.Change
+	columns []mesh.Change
+	// order has the indexes of the columns in the order of an update.
+	order        []int
 	details      map[int]mesh.Detail
 	heardDetails map[int]mesh.HeardDetail
 }
 
-// NewRow returns a row in which every path is unknown.
+// NewRow returns a row in which every path is unknown. Copies of it may get other heads.
 func NewRow(source mesh.Agent, table *mesh.Table) *Row {
-	return &Row{Row: mesh.Row{Source: source, Table: table}, columns: make([]mesh.Change, table.Len()),
+	r := &Row{Row: mesh.Row{Source: source, Table: table},
 		details: map[int]mesh.Detail{}, heardDetails: map[int]mesh.HeardDetail{}}
+	r.columns, r.order = make([]mesh.Change, table.Len()), make([]int, table.Len())
+	for i := range table.Len() {
+		r.columns[i].Dest, r.order[i] = table.Dest(i).DestID(), i
+	}
+	slices.SortFunc(r.order, func(a, b int) int { return r.columns[a].Dest.Compare(r.columns[b].Dest) })
+	return r
 }
 
 // Set states the probes of the path to the destination at index i.
@@ -46,18 +54,18 @@ func (r *Row) SetHeard(i int, heard *probe.Heard) {
 // latest probes too.
 func (r *Row) Update() *mesh.Update {
 	var now time.Time
-	head, columns := r.Row, r.Columns()
+	head, listed := r.Row, r.listed()
 	head.Table = nil
 	sender := agent.NewSender(now, r.Source.ID(), r.Table.Len()/mesh.Networks)
 	if r.Table.Len() > mesh.SampleSize {
 		first := r.Source.ID()%mesh.MaxDests + r.Sequence*mesh.SampleSize
-		for i := range uint64(min(len(columns), mesh.SampleSize)) {
-			c := columns[(first+i)%uint64(len(columns))]
+		for i := range uint64(min(len(listed), mesh.SampleSize)) {
+			c := r.columns[listed[(first+i)%uint64(len(listed))]]
 			isLost := c.Cell.ProbeState(probe.UDP) >= probe.Degraded
 			sender.Outcome(now, mesh.Outcome{Dest: c.Dest, Kind: probe.UDP, Lost: isLost, RTT: c.Cell.RTT[0]})
 		}
 	}
-	return sender.Next(now, head, &rowSource{r, columns})
+	return sender.Next(now, head, &rowSource{r, listed})
 }
 
 // Send applies the row's update to a matrix.
@@ -66,44 +74,38 @@ func (r *Row) Send(m *mesh.Matrix, now time.Time) error {
 	return err
 }
 
-// Columns returns the paths that a full update lists.
-func (r *Row) Columns() []mesh.Change {
-	all := make([]mesh.Change, 0, len(r.columns))
-	for i, c := range r.columns {
-		if r.hasPath(i) && !agent.IsBlank(c) {
-			c.Dest = r.Table.Dest(i).DestID()
-			all = append(all, c)
-		}
-	}
-	slices.SortFunc(all, func(a, b mesh.Change) int { return a.Dest.Compare(b.Dest) })
-	return all
-}
-
-// hasPath reports whether the agent probes the destination at index i.
-func (r *Row) hasPath(i int) bool {
-	to := r.Table.Dest(i)
-	return to.Key != r.Source.Key && r.Source.Addr(to.Family).IsValid()
+// listed returns the indexes of the paths that a full update lists, in its order.
+func (r *Row) listed() []int {
+	self := r.Source.ID()
+	return slices.DeleteFunc(slices.Clone(r.order), func(i int) bool {
+		c := r.columns[i]
+		return c.Dest.Agent == self || !r.Source.Addr(c.Dest.Family).IsValid() || agent.IsBlank(c)
+	})
 }
 
 // rowSource implements agent.Source.
 type rowSource struct {
-	row     *Row
-	columns []mesh.Change
+	row    *Row
+	listed []int
 }
 
-func (s *rowSource) Columns() []mesh.Change { return s.columns }
+func (s *rowSource) Columns() []mesh.Change {
+	all := make([]mesh.Change, len(s.listed))
+	for at, i := range s.listed {
+		all[at] = s.row.columns[i]
+	}
+	return all
+}
 
 func (s *rowSource) Details(most int) (details []mesh.DestDetail, heard []mesh.DestHeardDetail) {
 	r := s.row
-	for i := range r.columns {
-		if d, ok := r.details[i]; ok && r.hasPath(i) && len(details) < most {
-			details = append(details, mesh.DestDetail{ID: r.Table.Dest(i).DestID(), Detail: d})
+	for _, i := range s.listed {
+		if d, ok := r.details[i]; ok && len(details) < most {
+			details = append(details, mesh.DestDetail{ID: r.columns[i].Dest, Detail: d})
 		}
-		if d, ok := r.heardDetails[i]; ok && r.hasPath(i) && len(heard) < most {
-			heard = append(heard, mesh.DestHeardDetail{ID: r.Table.Dest(i).DestID(), HeardDetail: d})
+		if d, ok := r.heardDetails[i]; ok && len(heard) < most {
+			heard = append(heard, mesh.DestHeardDetail{ID: r.columns[i].Dest, HeardDetail: d})
 		}
 	}
-	slices.SortFunc(details, func(a, b mesh.DestDetail) int { return a.ID.Compare(b.ID) })
-	slices.SortFunc(heard, func(a, b mesh.DestHeardDetail) int { return a.ID.Compare(b.ID) })
 	return details, heard
 }
