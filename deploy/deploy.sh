@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Deploys netchecker's server and agents on the cluster that kubectl talks to. It needs bash and
-# kubectl. It can be run again at any time and keeps what already exists.
+# kubectl. It can be run again at any time, and reuses the settings that a run does not name, except
+# NS, KUBE_DIR, KUBE_USER and PURGE. An empty variable resets its setting.
 #
 #   deploy.sh [NAMESPACE]
 #
@@ -8,7 +9,7 @@
 # env: KUBE_DIR - the folder that the manifests are written to                     [.]
 # env: KUBE_USER - a user to own the manifests and their folder
 # env: NODE_PORT - a node port for the server to listen on                         [31081]
-# env: PURGE - if true, only remove netchecker, with all reports                   [false]
+# env: PURGE - if true, only remove what the script made, with all reports         [false]
 # env: AGENT_REPORT_INTERVAL - seconds between two reports of an agent             [60]
 # env: REGISTRY - the registry of both images, such as registry.example.org/team; an image name
 #      with a slash ignores it
@@ -57,8 +58,7 @@
 # env: SERVER_ARGS, AGENT_ARGS - further flags of the programs, separated by spaces
 # env: EXTERNAL_URL - where people open the page; alerts link to their finding and help there
 # env: ALERT_LABELS - labels for every alert, NAME=VALUE, separated by commas
-# env: MON_RULES - incidents for one alert per finding (recommended), or classic   [classic]
-# env: MON_DETAIL - how many series Prometheus asks for: full, pairs (recommended) or nodes [full]
+# env: MON_DETAIL - how many series Prometheus asks for: full, pairs or nodes      [pairs]
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
 # env: MON_LABELS - labels that it selects them by, NAME=VALUE, separated by commas
 # env: MON_ACCOUNT - the service account of Prometheus in MON_NS                   [prometheus-k8s]
@@ -80,11 +80,47 @@ case ${1:-} in -h | --help)
 esac
 (($# <= 1)) || fail "$# arguments: want one at most, the namespace"
 
+# matches NAME PATTERN WANT: the variable's value matches the whole of the pattern.
+matches() {
+    [[ ! ${!1} =~ ^($2)$ ]] || return 0
+    ! may_be_secret "$1" || fail "$1: want $3"
+    fail "$1=${!1}: want $3"
+}
+
+# add NAME LINE: appends a line to a variable.
+add() {
+    printf -v "$1" '%s' "${!1:+${!1}
+}$2"
+}
+
+RELEASE=v3.0.0
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+[[ -f $HERE/base/kustomization.yaml ]] || fail "$HERE/base: not there; the script reads the manifests beside it, so run it from the project's folder"
+command -v kubectl >/dev/null || fail "kubectl: not found in PATH"
+# shellcheck source-path=SCRIPTDIR
+{
+    source "$HERE/script/cluster.sh"
+    source "$HERE/script/settings.sh"
+    source "$HERE/script/installed.sh"
+    source "$HERE/script/files.sh"
+    source "$HERE/script/objects.sh"
+    source "$HERE/script/namespace.sh"
+}
+
 NS=${1:-${NS:-netchecker}}
 KUBE_DIR=${KUBE_DIR:-.}
 KUBE_USER=${KUBE_USER:-}
+PURGE=$(tr '[:upper:]' '[:lower:]' <<<"${PURGE:-false}")
+LABEL='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?'
+matches NS "$LABEL" "the name of a namespace: small letters, digits and dashes, at most 63"
+matches PURGE 'true|false' "true or false"
+[[ $PURGE == true || ${MON_RULES:-} =~ ^([Ii]ncidents|INCIDENTS)?$ ]] ||
+    fail "MON_RULES=$MON_RULES: there is only one set of alerts; unset MON_RULES, and route on NetCheckerFindingOpen"
+NODES=$(kubectl get nodes) || fail "kubectl get nodes: failed, so nothing was changed"
+find_operator_types
+reuse_settings
+
 NODE_PORT=${NODE_PORT:-31081}
-PURGE=${PURGE:-false}
 AGENT_REPORT_INTERVAL=${AGENT_REPORT_INTERVAL:-60}
 REGISTRY=${REGISTRY-}
 SERVER_IMAGE_NAME=${SERVER_IMAGE_NAME:-netchecker-server}
@@ -129,21 +165,13 @@ TOLERATED_LOSS=${TOLERATED_LOSS:-}
 TRAFFIC_BUDGET=${TRAFFIC_BUDGET:-}
 EXTERNAL_URL=${EXTERNAL_URL:-}
 ALERT_LABELS=${ALERT_LABELS:-}
-MON_RULES=${MON_RULES:-classic}
-MON_DETAIL=${MON_DETAIL:-full}
+MON_DETAIL=${MON_DETAIL:-pairs}
 MON_NS=${MON_NS:-monitoring}
 MON_LABELS=${MON_LABELS:-}
 MON_ACCOUNT=${MON_ACCOUNT:-prometheus-k8s}
 MON_CA_SECRET=${MON_CA_SECRET:-}
 MON_AUTH_SECRET=${MON_AUTH_SECRET:-}
 MON_WATCHDOG=${MON_WATCHDOG:-false}
-
-HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-
-# matches NAME PATTERN WANT: the variable's value matches the whole of the pattern.
-matches() {
-    [[ ${!1} =~ ^($2)$ ]] || fail "$1=${!1}: want $3"
-}
 
 # number NAME LOW HIGH
 number() {
@@ -155,8 +183,8 @@ number() {
 # normalize rewrites lists with commas alone and each item once, and words in small letters.
 normalize() {
     local name
-    for name in READ_PODS_IN IGNORE_GAPS PURGE PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
-        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_RULES MON_DETAIL MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
+    for name in READ_PODS_IN IGNORE_GAPS PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
+        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_DETAIL MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
         printf -v $name '%s' "$(tr '[:upper:]' '[:lower:]' <<<"${!name}")"
     done
     local items item list
@@ -171,8 +199,7 @@ normalize() {
 }
 
 check() {
-    local label='[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?' url='https?://[][A-Za-z0-9._~:/%-]+' name
-    matches NS "$label" "the name of a namespace: small letters, digits and dashes, at most 63"
+    local label=$LABEL url='https?://[][A-Za-z0-9._~:/%-]+' name
     matches MON_NS "$label" "the name of a namespace"
     matches MON_ACCOUNT '[a-z0-9]([-.a-z0-9]*[a-z0-9])?' "the name of a service account"
     matches MON_LABELS '([-._/A-Za-z0-9]+=[-._A-Za-z0-9]+(,[-._/A-Za-z0-9]+=[-._A-Za-z0-9]+)*)?' "NAME=VALUE, separated by commas"
@@ -182,7 +209,7 @@ check() {
     for name in IMAGE_TAG SERVER_IMAGE_TAG AGENT_IMAGE_TAG; do
         matches $name '[A-Za-z0-9_][-._A-Za-z0-9]{0,127}(@sha256:[0-9a-f]{64})?' "a tag such as v3.0.0, with or without @sha256:DIGEST"
     done
-    for name in PURGE HOST_AGENTS MON_WATCHDOG NODE_CONDITIONS ALLOW_OLD_AGENTS WEB_CONFIG_TLS; do
+    for name in HOST_AGENTS MON_WATCHDOG NODE_CONDITIONS ALLOW_OLD_AGENTS WEB_CONFIG_TLS; do
         matches $name 'true|false' "true or false"
     done
     matches READ_PODS_IN "|$label(,$label)*" "names of namespaces, separated by commas"
@@ -216,7 +243,6 @@ check() {
     matches SERVER_NODE '|[a-z0-9]([-.a-z0-9]*[a-z0-9])?' "the name of a node"
     matches ALERTMANAGER_URLS "|$url(,$url)*" "URLs such as http://alertmanager.monitoring:9093, separated by commas"
     matches EXTERNAL_URL "|$url" "a URL such as https://netchecker.example.org"
-    matches MON_RULES 'incidents|classic' "incidents or classic"
     matches MON_DETAIL 'full|pairs|nodes' "full, pairs or nodes"
     local pair='[A-Za-z][A-Za-z0-9_]*=[-._:/@A-Za-z0-9]+'
     matches ALERT_LABELS "|$pair(,$pair)*" "NAME=VALUE, separated by commas, such as cluster=berlin"
@@ -234,8 +260,6 @@ check() {
     [[ -z $WEBHOOK_URL || -n $WEBHOOK_SECRET ]] || fail "WEBHOOK_URL: want WEBHOOK_SECRET too, the Secret that signs the events"
     [[ $DATA_VOLUME != hostpath:* || -n $SERVER_NODE ]] || fail "DATA_VOLUME=$DATA_VOLUME: want SERVER_NODE too, the node that has the folder"
     [[ -z $DATA_VOLUME || $SERVER_REPLICAS == 1 ]] || fail "SERVER_REPLICAS=$SERVER_REPLICAS: only one server can have DATA_VOLUME open"
-    [[ -f $HERE/base/kustomization.yaml ]] || fail "$HERE/base: not there; the script reads the manifests beside it, so run it from the project's folder"
-    command -v kubectl >/dev/null || fail "kubectl: not found in PATH"
 }
 
 # add_registry puts REGISTRY before the image names that have no slash.
@@ -253,7 +277,7 @@ add_registry() {
 # etcd_urls sets ETCD_ENDPOINT to what the server's pod can reach: the members' own URLs in place
 # of localhost, which is another place there.
 etcd_urls() {
-    [[ $USE_ETCD_ENDPOINT == true ]] || return 0
+    [[ $USE_ETCD_ENDPOINT == true && $PURGE == false ]] || return 0
     if [[ $ETCD_ENDPOINT =~ //(localhost|127\.|\[::1\]) ]]; then
         command -v etcdctl >/dev/null ||
             fail "ETCD_ENDPOINT=$ETCD_ENDPOINT: the server's pod cannot reach this address, and without etcdctl the members' addresses are unknown; want https://ADDRESS:2379"
@@ -265,21 +289,44 @@ etcd_urls() {
     echo "[etcd_endpoint] information of etcd: $ETCD_ENDPOINT"
 }
 
-# add NAME LINE: appends a line to a variable.
-add() {
-    printf -v "$1" '%s' "${!1:+${!1}
-}$2"
-}
-
 # flags NAME: turns words into a list in YAML, one flag a line.
 flags() {
     local words word list=
     read -ra words <<<"${!1//[[:space:]]/ }"
     for word in ${words[@]+"${words[@]}"}; do
-        [[ $word == -* ]] || fail "$1: $word: want flags such as -probe-rate=100"
+        [[ $word == -* ]] || fail "$1: ${word%%[?@]*}: want flags such as -probe-rate=100"
         add list "- '${word//\'/\'\'}'"
     done
     printf -v "$1" '%s' "$list"
+}
+
+# move_urls PART URL_FLAG...: moves the flags whose URLs may have a token from PART_ARGS to the array URLS, as variables for
+# a Secret, and sets what the pod needs to read it. The given flags come first; netchecker.urls in the chart does the same.
+move_urls() {
+    local args=$1_ARGS words word variable flag last name plain='' moved=' '
+    local url='^--?((alertmanager-urls|webhook-url|otlp-endpoint)=.|(services|probeurls)=.*[?@])'
+    read -ra words <<<"${!args//[[:space:]]/ }"
+    URLS=()
+    for variable in ALERTMANAGER_URLS OTLP_ENDPOINT PROBEURLS SERVICES WEBHOOK_URL; do
+        last=''
+        flag=$(tr '[:upper:]_' '[:lower:]-' <<<"$variable")
+        for word in "${@:2}" ${words[@]+"${words[@]}"}; do
+            [[ ! $word =~ ^--?$flag= ]] || last=$word
+        done
+        # The kubelet expands a $ only in an argument.
+        [[ $last =~ $url && $last != *'$'* ]] || continue
+        URLS+=("NETCHECKER_$variable=${last#*=}")
+        moved+="-$flag --$flag "
+    done
+    for word in ${words[@]+"${words[@]}"}; do
+        [[ $moved == *" ${word%%=*} "* ]] || plain+=" $word"
+    done
+    printf -v "$args" %s "$plain"
+    ((${#URLS[@]} > 0)) || return 0
+    name=netchecker-$(tr '[:upper:]' '[:lower:]' <<<"$1")-urls
+    add URL_SECRETS "$(secret "$name" "${URLS[@]}")"
+    printf -v "$1_ENV_FROM" %s "envFrom: [{secretRef: {name: $name}}]"
+    printf -v "$1_CHECKSUM" %s "checksum/urls: \"$(printf '%s\n' "${URLS[@]}" | digest)\"" # restarts the pods
 }
 
 # values computes what the manifests take besides the variables of the environment.
@@ -294,8 +341,6 @@ values() {
     [[ -z $TOLERATED_LOSS ]] || add CONDITIONS_ARGS "- -tolerated-loss=$TOLERATED_LOSS"
     [[ -z $PULL_SECRETS ]] || IMAGE_PULL_SECRETS="imagePullSecrets: [{name: \"${PULL_SECRETS//,/\"\}, {name: \"}\"}]"
     [[ $ALLOW_OLD_AGENTS != true ]] || SERVER_ARGS="-allow-unauthenticated-reports $SERVER_ARGS"
-    flags SERVER_ARGS
-    flags AGENT_ARGS
     PROBE_ARGS=''
     [[ $PROBE_PROTOCOL != tcp ]] || add PROBE_ARGS '- -probe-protocol=tcp'
     [[ -z $TRAFFIC_BUDGET ]] || add PROBE_ARGS "- -traffic-budget=$TRAFFIC_BUDGET"
@@ -321,6 +366,13 @@ values() {
         esac
     fi
     rbac_values
+    URL_SECRETS='' SERVER_ENV_FROM='' SERVER_CHECKSUM='' AGENT_ENV_FROM='' AGENT_CHECKSUM=''
+    move_urls SERVER "-alertmanager-urls=$ALERTMANAGER_URLS" "-webhook-url=$WEBHOOK_URL" "-otlp-endpoint=$OTLP_ENDPOINT"
+    move_urls AGENT
+    HOSTNET_ANNOTATIONS=''
+    [[ -z $AGENT_CHECKSUM ]] || HOSTNET_ANNOTATIONS="annotations: {$AGENT_CHECKSUM}"
+    flags SERVER_ARGS
+    flags AGENT_ARGS
     accepted_values
     web_values
     notify_values
@@ -362,10 +414,8 @@ runs() { [[ ,$DISABLE_CHECKS, != *,"$1",* ]]; }
 # shellcheck disable=SC2034 # they are used by their names, in fill
 platform_values() {
     if [[ -z $PLATFORM ]]; then
-        local found
-        found=$(kubectl get apiservice v1.security.openshift.io --ignore-not-found -o name)
         PLATFORM=kubernetes
-        [[ -z $found ]] || PLATFORM=openshift
+        ! exists apiservice v1.security.openshift.io || PLATFORM=openshift
     fi
     RUN_AS_USER='runAsUser: 65532' FS_GROUP='fsGroup: 65532' AGENT_AFFINITY='affinity:' DNS_ROLE_NS=kube-system
     case $PLATFORM in
@@ -377,6 +427,7 @@ platform_values() {
         gke-autopilot)
             AGENT_AFFINITY='' HOST_AGENTS=false
             ! runs canary || DISABLE_CHECKS+=${DISABLE_CHECKS:+,}canary
+            ! runs pod-events || DISABLE_CHECKS+=,pod-events
             ;;
     esac
     HOSTNET_ARGS='' HOSTNET_NON_ROOT=true HOSTNET_USER=$RUN_AS_USER HOSTNET_CAPABILITIES='{drop: [ALL]}' HOSTNET_SCC=hostnetwork-v2
@@ -386,6 +437,12 @@ platform_values() {
     fi
     [[ $HOST_AGENTS == false ]] || FILES+=(agent-hostnet-ds)
     ! runs canary || FILES+=(canary)
+    NS_LEVEL='' CANARY_BESIDE_SERVER=''
+    [[ $HOST_AGENTS == false ]] || NS_LEVEL="$ENFORCE: privileged"
+    if exists crd nodepools.karpenter.sh; then
+        CANARY_BESIDE_SERVER='preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: '
+        CANARY_BESIDE_SERVER+='{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: netchecker-server}}}}]'
+    fi
     coverage_values
 }
 
@@ -402,13 +459,13 @@ coverage_values() {
     [[ -z $DNS_SELECTOR ]] || add COVERAGE_ARGS "- '-dns-selector=$DNS_SELECTOR'"
 }
 
-# accepted_values puts the file of ACCEPTED_FINDINGS into the ConfigMap that the server reloads.
+# accepted_values puts the file of ACCEPTED_FINDINGS, or the earlier list, into the ConfigMap that the server reloads.
 # shellcheck disable=SC2034 # it is used by its name, in fill
 accepted_values() {
     ACCEPTED_LIST='"[]"'
-    [[ -n $ACCEPTED_FINDINGS ]] || return 0
-    local text line
-    case $(od -An -tx1 -N2 <"$ACCEPTED_FINDINGS" | tr -d ' ') in
+    [[ -n $ACCEPTED_FINDINGS$ACCEPTED_TEXT ]] || return 0
+    local text=$ACCEPTED_TEXT line
+    [[ -z $ACCEPTED_FINDINGS ]] || case $(od -An -tx1 -N2 <"$ACCEPTED_FINDINGS" | tr -d ' ') in
         fffe | feff) text=$(iconv -f UTF-16 -t UTF-8 <"$ACCEPTED_FINDINGS") ;;
         *) text=$(<"$ACCEPTED_FINDINGS") ;;
     esac
@@ -448,8 +505,7 @@ web_values() {
 notify_values() {
     NOTIFY_ARGS=''
     [[ -z $EXTERNAL_URL ]] || add NOTIFY_ARGS "- '-external-url=$EXTERNAL_URL'"
-    [[ -z $ALERTMANAGER_URLS ]] || add NOTIFY_ARGS "- '-alertmanager-urls=$ALERTMANAGER_URLS'"
-    [[ -z $ALERTMANAGER_URLS || $MON_RULES != incidents ]] || add NOTIFY_ARGS '- -alert-resolve-delay=90s'
+    [[ -z $ALERTMANAGER_URLS ]] || add NOTIFY_ARGS '- -alert-resolve-delay=90s'
     [[ -z $ALERTMANAGER_URLS || -z $ALERT_LABELS ]] || add NOTIFY_ARGS "- '-alert-labels=$ALERT_LABELS'"
     if [[ -n $ALERTMANAGER_SECRET ]]; then
         add NOTIFY_ARGS '- -alertmanager-http-config=/etc/netchecker/alertmanager/http.yml'
@@ -457,12 +513,10 @@ notify_values() {
         add SERVER_VOLUMES "- {name: alertmanager, secret: {secretName: $ALERTMANAGER_SECRET, defaultMode: 0440}}"
     fi
     if [[ -n $WEBHOOK_URL ]]; then
-        add NOTIFY_ARGS "- '-webhook-url=$WEBHOOK_URL'"
         add NOTIFY_ARGS '- -webhook-secret-file=/etc/netchecker/webhook/secret'
         add SERVER_MOUNTS '- {name: webhook, mountPath: /etc/netchecker/webhook, readOnly: true}'
         add SERVER_VOLUMES "- {name: webhook, secret: {secretName: $WEBHOOK_SECRET, defaultMode: 0440}}"
     fi
-    [[ -z $OTLP_ENDPOINT ]] || add NOTIFY_ARGS "- '-otlp-endpoint=$OTLP_ENDPOINT'"
     if [[ -n $OTLP_SECRET ]]; then
         add NOTIFY_ARGS '- -otlp-http-config=/etc/netchecker/otlp/http.yml'
         add SERVER_MOUNTS '- {name: otlp, mountPath: /etc/netchecker/otlp, readOnly: true}'
@@ -470,13 +524,10 @@ notify_values() {
     fi
 }
 
-# monitoring_values chooses the alert rules and adapts the monitors. It needs the platform.
+# monitoring_values adapts the alert rules and the monitors. It needs the platform.
 # shellcheck disable=SC2034 # they are used by their names, in fill
 monitoring_values() {
-    RULES_FILE=$HERE/monitoring/prometheusrule.yaml RULE_LABELS=''
-    [[ $MON_RULES != incidents ]] || RULES_FILE=$HERE/kustomize/monitoring/prometheusrule.yaml
-    MONITOR_PARAMS=''
-    [[ $MON_DETAIL == full ]] || MONITOR_PARAMS="params: {detail: [$MON_DETAIL]}"
+    RULE_LABELS='' MONITOR_PARAMS="params: {detail: [$MON_DETAIL]}"
     local labels label taken=' alertname severity finding kind node peer network network_name '
     taken+='cause title detail remediation finding_url runbook_url '
     IFS=, read -ra labels <<<"$ALERT_LABELS"
@@ -487,7 +538,7 @@ monitoring_values() {
     done
     [[ $PLATFORM == openshift ]] || return 0
     # Its Prometheus ignores the namespaceSelector and honorLabels of a monitor.
-    [[ $MON_RULES != incidents || $MON_NS != monitoring ]] || MON_NS=$NS
+    [[ $MON_NS != monitoring ]] || MON_NS=$NS
     add MONITOR_WEB 'metricRelabelings:'
     add MONITOR_WEB '  - {action: replace, sourceLabels: [exported_service], regex: (.+), targetLabel: service}'
     add MONITOR_WEB '  - {action: labeldrop, regex: exported_service}'
@@ -543,16 +594,17 @@ pod_roles() {
     done
 }
 
-# The files in the order in which they are applied, by the original's names where it had them.
-FILES=(crd rbac priority networkpolicy server-dep server-svc mesh-svc agent-ds)
+# The files in the order in which they are applied, by the original's names where it had them. The first one
+# has the binding that shows whose the CRD and the PriorityClass are.
+FILES=(rbac crd priority networkpolicy server-dep server-svc mesh-svc agent-ds)
 
-write() {
-    if ! mkdir -p "$KUBE_DIR" || [[ ! -w $KUBE_DIR ]]; then
-        fail "KUBE_DIR=$KUBE_DIR: cannot write there"
-    fi
-    local base=$HERE/base files=(mon.yml netchecker-ns.yml) name
-    render "$base/namespace.yaml" >"$KUBE_DIR/netchecker-ns.yml"
-    render "$base/crd.yaml" >"$KUBE_DIR/netchecker-crd.yml"
+# render_all writes the manifests to RENDERED, a private folder.
+render_all() {
+    RENDERED=$(mktemp -d)
+    trap 'rm -rf "$RENDERED"' EXIT
+    local base=$HERE/base
+    render "$base/namespace.yaml" >"$RENDERED/netchecker-ns.yml"
+    render "$base/crd.yaml" >"$RENDERED/netchecker-crd.yml"
     {
         render "$base/rbac.yaml"
         # Autopilot rejects all writes to kube-system.
@@ -561,235 +613,103 @@ write() {
         ! runs pod-events || { echo --- && render "$base/rbac-events.yaml"; }
         pod_roles "$base"
         [[ $NODE_CONDITIONS != true ]] || { echo --- && render "$base/rbac-conditions.yaml"; }
-    } >"$KUBE_DIR/netchecker-rbac.yml"
-    render "$base/priority.yaml" >"$KUBE_DIR/netchecker-priority.yml"
-    render "$base/networkpolicy.yaml" >"$KUBE_DIR/netchecker-networkpolicy.yml"
-    render "$base/server.yaml" >"$KUBE_DIR/netchecker-server-dep.yml"
-    render "$base/service.yaml" >"$KUBE_DIR/netchecker-server-svc.yml"
-    render "$base/mesh-service.yaml" >"$KUBE_DIR/netchecker-mesh-svc.yml"
-    render "$base/agent.yaml" >"$KUBE_DIR/netchecker-agent-ds.yml"
-    if [[ $HOST_AGENTS == true ]]; then
-        render "$base/agent-hostnet.yaml" >"$KUBE_DIR/netchecker-agent-hostnet-ds.yml"
-    else
-        rm -f "$KUBE_DIR/netchecker-agent-hostnet-ds.yml"
-    fi
-    if runs canary; then
-        render "$base/canary.yaml" >"$KUBE_DIR/netchecker-canary.yml"
-    else
-        rm -f "$KUBE_DIR/netchecker-canary.yml"
-    fi
-    render "$HERE"/monitoring/{access,servicemonitor,podmonitor}.yaml "$RULES_FILE" "$HERE/monitoring/dashboards.yaml" >"$KUBE_DIR/mon.yml"
-    [[ $MON_WATCHDOG != true ]] || { echo --- && render "$HERE/monitoring/watchdog.yaml"; } >>"$KUBE_DIR/mon.yml"
-    [[ -n $KUBE_USER ]] || return 0
-    for name in "${FILES[@]}"; do files+=("netchecker-$name.yml"); done
-    [[ $KUBE_DIR == . ]] || files+=(.)
-    (cd "$KUBE_DIR" && chown "$KUBE_USER" "${files[@]}") || fail "KUBE_USER=$KUBE_USER: cannot give it $KUBE_DIR"
-}
-
-# look_at_namespace sets OURS to true when the namespace may be made, changed and removed here.
-look_at_namespace() {
-    local found level
-    found=$(kubectl get namespace "$NS" --ignore-not-found \
-        -o 'jsonpath={.metadata.name}/{.metadata.labels.app\.kubernetes\.io/part-of}/{.metadata.labels.pod-security\.kubernetes\.io/enforce}')
-    OURS=false
-    [[ $NS != netchecker && -n $found && $found != "$NS/netchecker/"* ]] || OURS=true
-    [[ $OURS == false && $PURGE == false && $HOST_AGENTS == true ]] || return 0
-    level=${found##*/}
-    [[ -n $level ]] || level=$(default_level)
-    [[ $level != restricted && $level != baseline ]] ||
-        fail "namespace $NS enforces PodSecurity $level, which forbids agents in the host network; label it pod-security.kubernetes.io/enforce=privileged, choose another one, or set HOST_AGENTS=false"
-}
-
-# default_level prints the PodSecurity level that rejects a host network pod in NS, if any. The default for
-# namespaces without a label is in a file of the API server, so only a dry run shows it.
-default_level() {
-    local answer
-    answer=$(kubectl -n "$NS" run netchecker-dry-run --dry-run=server --image="$AGENT_IMAGE_NAME" \
-        --overrides='{"spec": {"hostNetwork": true}}' 2>&1) && return
-    [[ ! $answer =~ violates\ PodSecurity\ \"([a-z]+) ]] || echo "${BASH_REMATCH[1]}"
+    } >"$RENDERED/netchecker-rbac.yml"
+    render "$base/priority.yaml" >"$RENDERED/netchecker-priority.yml"
+    render "$base/networkpolicy.yaml" >"$RENDERED/netchecker-networkpolicy.yml"
+    render "$base/server.yaml" >"$RENDERED/netchecker-server-dep.yml"
+    render "$base/service.yaml" >"$RENDERED/netchecker-server-svc.yml"
+    render "$base/mesh-service.yaml" >"$RENDERED/netchecker-mesh-svc.yml"
+    render "$base/agent.yaml" >"$RENDERED/netchecker-agent-ds.yml"
+    [[ $HOST_AGENTS == false ]] || render "$base/agent-hostnet.yaml" >"$RENDERED/netchecker-agent-hostnet-ds.yml"
+    ! runs canary || render "$base/canary.yaml" >"$RENDERED/netchecker-canary.yml"
+    render "$HERE"/monitoring/{access,servicemonitor,podmonitor,prometheusrule,dashboards}.yaml >"$RENDERED/mon.yml"
+    [[ $MON_WATCHDOG != true ]] || { echo --- && render "$HERE/monitoring/watchdog.yaml"; } >>"$RENDERED/mon.yml"
 }
 
 # look_for_operator sets OPERATOR to true when there is a Prometheus operator with its namespace.
 look_for_operator() {
-    local kind found
     OPERATOR=false
-    for kind in servicemonitors podmonitors prometheusrules; do
-        found=$(kubectl get crd "$kind.monitoring.coreos.com" --ignore-not-found -o name)
-        [[ -n $found ]] || return 0
-    done
-    found=$(kubectl get namespace "$MON_NS" --ignore-not-found -o name)
-    [[ -z $found && $MON_NS != "$NS" ]] || OPERATOR=true # the script creates NS
-}
-
-# remove_watchdog deletes the rule of an earlier run with MON_WATCHDOG, unless this run has it too.
-remove_watchdog() {
-    local found rule=prometheusrule/netchecker-watchdog
-    [[ $MON_WATCHDOG != true ]] || return 0
-    found=$(kubectl -n "$MON_NS" get "$rule" --ignore-not-found -o name)
-    [[ -z $found ]] || kubectl -n "$MON_NS" delete "$rule"
+    [[ -n $MONITOR_KINDS ]] || return 0
+    if [[ $MON_NS == "$NS" ]] || exists namespace "$MON_NS"; then # the script creates NS
+        OPERATOR=true
+    fi
 }
 
 # look_for_old_binding sets OLD_BINDING to true when the original's is there: cluster-admin for every
 # pod of the namespace that has no service account of its own.
 look_for_old_binding() {
-    local found
     OLD_BINDING=false
-    found=$(kubectl get clusterrolebinding rds-admin-binding --ignore-not-found -o 'jsonpath={.roleRef.name} {.subjects[*].name}')
-    [[ $found != "cluster-admin system:serviceaccount:$NS:default" ]] || OLD_BINDING=true
+    ask_for "$NS" clusterrolebinding/rds-admin-binding '{.roleRef.name} {.subjects[*].name}'
+    [[ $REPLY != "cluster-admin system:serviceaccount:$NS:default" ]] || OLD_BINDING=true
 }
 
-# look_for_conditions sets HAD_CONDITIONS to true when an earlier run had NODE_CONDITIONS.
-look_for_conditions() {
-    local found
-    HAD_CONDITIONS=false
-    found=$(kubectl get clusterrole netchecker-server-conditions --ignore-not-found -o name)
-    [[ -z $found ]] || HAD_CONDITIONS=true
-}
-
-# forget_conditions removes what NODE_CONDITIONS left: the rights first, or the server would write again. The role goes
-# last: by it the next run knows that there is something left to remove, if this one is interrupted.
-# shellcheck disable=SC2016 # $patch is for Kubernetes, not a variable
-forget_conditions() {
-    local all node types
-    kubectl delete --ignore-not-found clusterrolebinding/netchecker-server-conditions
-    all=$(kubectl get nodes -o 'jsonpath={range .items[*]}{.metadata.name}{" "}{.status.conditions[*].type}{"\n"}{end}')
-    while read -r node types; do
-        [[ " $types " != *' NetcheckerNetworkReady '* ]] ||
-            kubectl patch node "$node" --subresource=status --type=strategic \
-                -p '{"status": {"conditions": [{"type": "NetcheckerNetworkReady", "$patch": "delete"}]}}'
-    done <<<"$all"
-    kubectl delete --ignore-not-found clusterrole/netchecker-server-conditions
-}
-
-# prune removes what an earlier run created and this one does not want. Each Role goes before its binding, by which
-# the next run finds it if this one is interrupted.
-prune() {
-    local each='{range .items[*]}{.metadata.namespace} {.metadata.name} {.subjects[0].namespace}{"\n"}{end}'
-    local all wanted='' namespace name subject
-    [[ $HOST_AGENTS == true ]] || kubectl -n "$NS" delete --ignore-not-found daemonset/netchecker-agent-hostnet
-    if [[ $PURGE == true ]] || ! runs canary; then
-        kubectl -n "$NS" delete --ignore-not-found {cronjob,service,networkpolicy}/netchecker-canary
-    fi
-    runs pod-events || kubectl delete --ignore-not-found {clusterrolebinding,clusterrole}/netchecker-server-events
-    all=$(kubectl get rolebindings --all-namespaces -l 'app.kubernetes.io/part-of=netchecker,!helm.sh/chart' -o "jsonpath=$each")
-    [[ $PURGE == true ]] || wanted=$(kubectl get -f "$KUBE_DIR/netchecker-rbac.yml" -o "jsonpath=$each")
-    while read -r namespace name subject; do
-        [[ $subject == "$NS" && $name =~ ^netchecker-(server(-dns|-pods)?|agent-scc)$ ]] || continue
-        grep -Fqx "$namespace $name $subject" <<<"$wanted" ||
-            kubectl -n "$namespace" delete --ignore-not-found "role/$name" "rolebinding/$name"
-    done <<<"$all"
-}
-
-# secret_key SECRET KEY: prints what a Secret in NS has under the key.
+# secret_key SECRET KEY: sets REPLY to what a Secret in NS has under the key.
 secret_key() {
-    kubectl -n "$NS" get secret "$1" -o "jsonpath={.data.${2//./\\.}}" | base64 -d
+    ask -n "$NS" get secret "$1" -o "jsonpath={.data.${2//./\\.}}"
+    REPLY=$(decode "$REPLY")
 }
 
 # look_at_web_config compares the Secret with what it is said to be: kubelets that ask by the wrong
 # scheme would restart the server for ever.
 look_at_web_config() {
     [[ -n $WEB_CONFIG_SECRET && $PURGE != true ]] || return 0
-    local found text has=false which=no
-    found=$(kubectl -n "$NS" get secret "$WEB_CONFIG_SECRET" --ignore-not-found -o name)
-    if [[ -z $found ]]; then
+    local has=false which=no
+    if ! exists_in "$NS" secret "$WEB_CONFIG_SECRET"; then
         echo "no Secret $NS/$WEB_CONFIG_SECRET yet: the pods wait for it"
         return
     fi
-    text=$(secret_key "$WEB_CONFIG_SECRET" web.yml)
-    [[ -n $text ]] || fail "Secret $NS/$WEB_CONFIG_SECRET has no web.yml"
-    ! grep -q '^[^#]*tls_server_config' <<<"$text" || has=true which=a
+    secret_key "$WEB_CONFIG_SECRET" web.yml
+    [[ -n $REPLY ]] || fail "Secret $NS/$WEB_CONFIG_SECRET has no web.yml"
+    ! grep -q '^[^#]*tls_server_config' <<<"$REPLY" || has=true which=a
     [[ $WEB_CONFIG_TLS == "$has" ]] || fail "WEB_CONFIG_TLS=$WEB_CONFIG_TLS: web.yml in the Secret $NS/$WEB_CONFIG_SECRET has $which tls_server_config"
-    [[ $has == false || -n $(secret_key "$WEB_CONFIG_SECRET" ca.crt) ]] ||
-        fail "Secret $NS/$WEB_CONFIG_SECRET has no ca.crt, with which agents verify the server's certificate"
+    [[ $has == true ]] || return 0
+    secret_key "$WEB_CONFIG_SECRET" ca.crt
+    [[ -n $REPLY ]] || fail "Secret $NS/$WEB_CONFIG_SECRET has no ca.crt, with which agents verify the server's certificate"
 }
 
 random_key() { head -c 32 /dev/urandom | base64 | tr -d '\n'; }
 
-# keys makes the Secret that all agents and servers share, once: with another one every agent would
-# be a stranger to those that have not restarted yet.
-keys() {
-    local found key
-    found=$(kubectl -n "$NS" get secret netchecker-keys --ignore-not-found -o name)
-    if [[ -n $found ]]; then
-        for key in gossip-key master-key; do
-            found=$(kubectl -n "$NS" get secret netchecker-keys -o "jsonpath={.data.$key}")
-            [[ -n $found ]] || fail "Secret $NS/netchecker-keys has no $key: add it, or delete the Secret to have a new one created"
-        done
-        echo "Secret netchecker-keys is kept"
-        return
-    fi
-    kubectl create -f - <<END
-apiVersion: v1
-kind: Secret
-metadata:
-  name: netchecker-keys
-  namespace: $NS
-  labels: {app.kubernetes.io/part-of: netchecker}
-stringData:
-  gossip-key: $(random_key)
-  master-key: $(random_key)
-END
-}
-
 deploy() {
-    echo "Deploying netchecker server and agents"
-    if [[ $OURS == true ]]; then
-        kubectl apply -f "$KUBE_DIR/netchecker-ns.yml"
-    else
-        echo "namespace $NS was there before and is left as it is"
-    fi
-    keys
     local name
+    [[ -z $REUSED ]] || printf '%s\n' "Reusing the settings of the existing installation (NAME= resets one):" "$REUSED"
+    publish
+    echo "Deploying netchecker server and agents"
+    prepare_namespace
+    # With other keys, every new agent would be a stranger to those that have not restarted yet.
+    create_once netchecker-keys "gossip-key=$(random_key)" "master-key=$(random_key)"
+    create_once netchecker-password "password=$(od -An -tx1 -N16 /dev/urandom | tr -d ' \n')"
+    store_settings
+    [[ -z $URL_SECRETS ]] || printf '%s\n' "$URL_SECRETS" | kubectl apply -f -
     for name in "${FILES[@]}"; do
-        kubectl apply -f "$KUBE_DIR/netchecker-$name.yml"
+        [[ $name == "$SKIPPED" ]] || kubectl apply -f "$KUBE_DIR/netchecker-$name.yml"
     done
-    prune
-    if [[ $NODE_CONDITIONS != true && $HAD_CONDITIONS == true ]]; then
-        forget_conditions
-    fi
     if [[ $OPERATOR == true ]]; then
         kubectl apply -f "$KUBE_DIR/mon.yml"
-        remove_watchdog
-        [[ $MON_DETAIL != full ]] ||
-            echo "Prometheus scrapes the full set of metrics: about 660,000 series at 100 nodes, against under 60,000 with MON_DETAIL=pairs"
     else
         echo "no Prometheus operator, or no namespace $MON_NS: $KUBE_DIR/mon.yml is written but not applied; for a Prometheus without the operator, see deploy/monitoring"
     fi
+    prune
     if [[ $OLD_BINDING == true ]]; then
         echo "the old netchecker's ClusterRoleBinding still exists and is no longer needed: kubectl delete clusterrolebinding rds-admin-binding"
     fi
+    find_unready_nodes
+    [[ -z $UNREADY_NODES ]] || echo "These nodes are not ready, and may lack the new agents until they are:$UNREADY_NODES"
 }
 
 purge() {
     echo "Erasing netchecker server and agents"
-    local i
-    if [[ $OPERATOR == true ]]; then
-        kubectl delete --ignore-not-found -f "$KUBE_DIR/mon.yml"
-        remove_watchdog
-    fi
-    for ((i = ${#FILES[@]} - 1; i >= 0; i--)); do
-        kubectl delete --ignore-not-found --cascade=foreground -f "$KUBE_DIR/netchecker-${FILES[i]}.yml"
-    done
-    prune
-    kubectl -n "$NS" delete --ignore-not-found secret/netchecker-keys lease/netchecker-server
-    if [[ $HAD_CONDITIONS == true ]]; then
-        forget_conditions
-    fi
-    if [[ $OLD_BINDING == true ]]; then
-        kubectl delete clusterrolebinding rds-admin-binding
-    fi
-    if [[ $OURS == true ]]; then
-        kubectl delete --ignore-not-found -f "$KUBE_DIR/netchecker-ns.yml"
-    else
-        echo "namespace $NS was there before and stays"
-    fi
+    # An interrupted run must still know that the script created the namespace.
+    [[ $NS_STATE != created ]] || kubectl annotate --overwrite namespace "$NS" "$CREATED_BY=deploy.sh" >/dev/null
+    remove_installation
+    [[ $OLD_BINDING == false ]] || kubectl delete clusterrolebinding rds-admin-binding
+    remove_namespace
 }
 
 # node_address prints the address of a ready node for a URL, or NODE. Node ports do not answer on 127.0.0.1 with
 # kube-proxy in nftables or IPVS mode.
 node_address() {
     local all ready address
-    all=$(kubectl get nodes -l kubernetes.io/os=linux,eks.amazonaws.com/compute-type!=fargate,type!=virtual-kubelet \
+    all=$(kubectl get nodes -l "$AGENT_NODES" \
         -o 'jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status} {.status.addresses[?(@.type=="InternalIP")].address}{"\n"}{end}') || all=
     while read -r ready address _; do
         [[ $ready == True && -n $address ]] || continue
@@ -822,7 +742,9 @@ hints() {
     echo "- get agents metrics:"
     echo "  curl '$at/metrics'"
     echo "- see which paths fail:"
-    echo "  curl '$at/api/v1/matrix?format=text'"
+    echo "  curl '$at/api/v1/matrix'"
+    echo "- read the password of the user netchecker, which evidence and explanations need:"
+    echo "  kubectl -n $NS get secret netchecker-password -o jsonpath='{.data.password}' | base64 -d"
     echo "Without a route to the nodes: kubectl netcheck check -n $NS"
 }
 
@@ -832,16 +754,16 @@ main() {
     add_registry
     etcd_urls
     values
-    # check there are nodes in the cluster
-    kubectl get nodes || fail "kubectl get nodes: failed, so nothing was changed"
     platform_values
     monitoring_values
+    echo "$NODES"
     look_at_namespace
     look_for_operator
     look_for_old_binding
-    look_for_conditions
     look_at_web_config
-    write
+    render_all
+    survey
+    refuse_takeover
     if [[ $PURGE == true ]]; then
         purge
         echo "DONE"

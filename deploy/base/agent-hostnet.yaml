@@ -23,6 +23,7 @@ spec:
         app.kubernetes.io/component: agent
         app.kubernetes.io/name: netchecker
         app.kubernetes.io/part-of: netchecker
+      # deploy.sh: ${HOSTNET_ANNOTATIONS}
     spec:
       # The node's own network: what is probed is the physical one. PodSecurity "restricted" has this
       # and the ports that come with it against the pod, and nothing else.
@@ -59,6 +60,7 @@ spec:
         - name: netchecker-agent
           image: netchecker-agent:v3.0.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
+          # deploy.sh: ${AGENT_ENV_FROM}
           args:
             - -v=5
             - -logtostderr

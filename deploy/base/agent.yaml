@@ -27,6 +27,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         linkerd.io/inject: disabled
+        # deploy.sh: ${AGENT_CHECKSUM}
     spec:
       serviceAccountName: netchecker-agent
       # deploy.sh: ${IMAGE_PULL_SECRETS}
@@ -63,6 +64,7 @@ spec:
         - name: netchecker-agent
           image: netchecker-agent:v3.0.0 # deploy.sh: image: ${AGENT_IMAGE_NAME}:${AGENT_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
+          # deploy.sh: ${AGENT_ENV_FROM}
           args:
             - -v=5
             - -logtostderr

@@ -49,6 +49,7 @@ spec:
           affinity:
             # Only beside an agent, which has pulled the image. No node that does not exist yet satisfies this.
             podAffinity:
+              # deploy.sh: ${CANARY_BESIDE_SERVER}
               requiredDuringSchedulingIgnoredDuringExecution:
                 - topologyKey: kubernetes.io/hostname
                   labelSelector:

@@ -49,6 +49,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         linkerd.io/inject: disabled
+        # deploy.sh: ${SERVER_CHECKSUM}
         prometheus.io/port: "8081" # deploy.sh: prometheus.io/port: "${SERVER_PORT}"
         prometheus.io/scrape: "true"
         # deploy.sh: ${SCRAPE_SCHEME}
@@ -86,6 +87,7 @@ spec:
         - name: netchecker-server
           image: netchecker-server:v3.0.0 # deploy.sh: image: ${SERVER_IMAGE_NAME}:${SERVER_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
+          # deploy.sh: ${SERVER_ENV_FROM}
           args:
             - -v=5
             - -logtostderr

@@ -109,11 +109,22 @@ func installs() []install {
 					"otlp":    values{"endpoint": "http://otel.monitoring:4318", "secretName": "otel"},
 				},
 			}},
+		{"tokens in flags", "netchecker", []string{
+			"SERVER_ARGS=-services=a=http://a/ --services=b=http://b/?TOKEN -otlp-endpoint=http://$(MY_HOST_IP):4318",
+			"AGENT_ARGS=-v=6 -probeurls=http://me:TOKEN@a/", "OTLP_ENDPOINT=http://otel:4318",
+		},
+			values{
+				"server": values{"args": []any{
+					"-services=a=http://a/", "--services=b=http://b/?TOKEN", "-otlp-endpoint=http://$(MY_HOST_IP):4318",
+				}},
+				"agent":         values{"args": []any{"-v=6", "-probeurls=http://me:TOKEN@a/"}},
+				"notifications": values{"otlp": values{"endpoint": "http://otel:4318"}},
+			}},
 		{"watchdog", "netchecker", []string{"MON_WATCHDOG=true", "MON_NS=prom", "MON_LABELS=release=kps"},
 			values{"monitoring": values{"watchdog": true, "namespace": "prom", "labels": values{"release": "kps"}}}},
 		{"incidents", "ops", []string{
 			"MON_DETAIL=Pairs",
-			"NS=ops", "MON_RULES=Incidents", "ALERT_LABELS=cluster=1, prometheus=monitoring/k8s", "MON_WATCHDOG=true",
+			"NS=ops", "ALERT_LABELS=cluster=1, prometheus=monitoring/k8s", "MON_WATCHDOG=true",
 			"EXTERNAL_URL=https://example.org/net", "ALERTMANAGER_URLS=http://am",
 		},
 			values{
@@ -124,7 +135,7 @@ func installs() []install {
 			}},
 		{"incidents on OpenShift", "ops", []string{"NS=ops", "MON_RULES=incidents", "PLATFORM=openshift"},
 			values{"platform": "openshift", "monitoring": values{"enabled": true}}},
-		{"classic rules with labels", "netchecker", []string{"ALERT_LABELS=namespace=a"},
+		{"labels of alerts", "netchecker", []string{"ALERT_LABELS=namespace=a"},
 			values{"monitoring": values{"alertLabels": values{"namespace": "a"}}}},
 		{"pull secrets", "netchecker", []string{"PULL_SECRETS=registry.example.org,mirror"},
 			values{"images": values{"pullSecrets": []any{"registry.example.org", "mirror"}}}},
@@ -169,10 +180,16 @@ func acceptedFile() string {
 func TestScriptAndHelmMakeTheSame(t *testing.T) {
 	for _, in := range installs() {
 		t.Run(in.name, func(t *testing.T) {
-			scripted := script(t, nil, in.env).written(t)
+			r := script(t, nil, in.env)
+			scripted := r.written(t)
+			for key, secret := range parse(t, "stdin", []byte(r.stdin)) {
+				if strings.HasSuffix(key, "-urls") {
+					scripted[key] = secret
+				}
+			}
 			merged := values{"monitoring": values{}}
 			maps.Copy(merged, in.values)
-			merged["monitoring"].(values)["create"] = true
+			merged["monitoring"].(values)["enabled"] = true
 			merged["monitoring"].(values)["dashboards"] = values{"enabled": true}
 			charted, err := helmed(t, in.namespace, merged)
 			if err != nil {
@@ -209,6 +226,16 @@ func same(t *testing.T, a, b objects) {
 			t.Errorf("%s:\n%s", key, diff)
 		}
 	}
+}
+
+func TestScript_FindsKarpenterLikeTheChart(t *testing.T) {
+	const key = "CronJob netchecker/netchecker-canary"
+	charted, err := helmed(t, "netchecker", nil, "karpenter.sh/v1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	scripted := script(t, cluster{"'get crd nodepools.karpenter.sh '*": "echo found"}, nil).written(t)
+	same(t, objects{key: scripted[key]}, objects{key: charted[key]})
 }
 
 // TestComparingSeesADifference keeps the comparison from being blind.

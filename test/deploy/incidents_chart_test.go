@@ -21,7 +21,9 @@ func TestIncidents_KustomizeMatchesTheScript(t *testing.T) {
 	} {
 		all := kustomized(t, root+folders[0])
 		maps.Copy(all, kustomized(t, root+folders[1]))
-		same(t, script(t, nil, []string{"PLATFORM=" + platform}).written(t), all)
+		scripted := script(t, nil, []string{"PLATFORM=" + platform}).written(t)
+		delete(scripted, "Namespace /netchecker")
+		same(t, scripted, all)
 	}
 }
 

@@ -91,19 +91,6 @@ func TestWatchdog_IsOptIn(t *testing.T) {
 	}
 }
 
-func TestWatchdog_IsRemovedUnlessRequested(t *testing.T) {
-	t.Parallel()
-	c := operator()
-	c["*'get prometheusrule/netchecker-watchdog '*"] = "echo found"
-	const removal = "-n monitoring delete prometheusrule/netchecker-watchdog"
-	for env, want := range map[string]bool{"MON_WATCHDOG=true": false, "MON_WATCHDOG=false": true, "PURGE=true": true} {
-		r := script(t, c, []string{env})
-		if r.err != nil || slices.Contains(r.calls, removal) != want {
-			t.Errorf("%s: want removal %v, got %v:\n%s", env, want, r.err, strings.Join(r.calls, "\n"))
-		}
-	}
-}
-
 // oldestPromQL lists functions and keywords that Prometheus 2.40 and vmalert accept. An unknown function in a rule
 // keeps either from starting, so check a new one against both before adding it.
 var oldestPromQL = strings.Fields(`absent and avg avg_over_time bottomk by changes count delta end group

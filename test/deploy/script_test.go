@@ -1,7 +1,9 @@
 package deploy
 
 import (
+	"bytes"
 	"encoding/base64"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,7 +17,7 @@ import (
 )
 
 func TestShellcheck(t *testing.T) {
-	output, err := exec.CommandContext(t.Context(), "shellcheck", root+"/deploy.sh").CombinedOutput()
+	output, err := exec.CommandContext(t.Context(), "shellcheck", "-x", "-a", root+"/deploy.sh").CombinedOutput()
 	if err != nil {
 		t.Errorf("%v (test/setup.sh installs it)\n%s", err, output)
 	}
@@ -35,7 +37,7 @@ func TestScript_OrdinaryFormsEqualCleanOnes(t *testing.T) {
 	}
 }
 
-// TestBadValues: one line that names the variable, its value and what is allowed, and no call of kubectl.
+// TestBadValues: one line that names the variable, its value and what is allowed, and no change of the cluster.
 func TestBadValues(t *testing.T) {
 	for _, bad := range []struct{ env, want string }{
 		{"NS=Net_Checker", "NS=Net_Checker: want the name of a namespace"},
@@ -75,12 +77,13 @@ func TestBadValues(t *testing.T) {
 		{"WEB_CONFIG_TLS=true", "WEB_CONFIG_TLS=true: want WEB_CONFIG_SECRET too"},
 		{"MON_CA_SECRET=ca", "MON_CA_SECRET=ca: want WEB_CONFIG_TLS=true too"},
 		{"MON_AUTH_SECRET=reader", "MON_AUTH_SECRET=reader: want WEB_CONFIG_SECRET too"},
-		{"ALERTMANAGER_URLS=am:9093", "ALERTMANAGER_URLS=am:9093: want URLs such as"},
-		{"WEBHOOK_URL=https://example.org/it's", "want a URL such as"},
+		{"ALERTMANAGER_URLS=am:9093", "ALERTMANAGER_URLS: want URLs such as"},
+		{"WEBHOOK_URL=https://example.org/it's", "WEBHOOK_URL: want a URL such as"},
+		{"MON_RULES=classic", "unset MON_RULES, and route on NetCheckerFindingOpen"},
 		{"ALERTMANAGER_SECRET=am", "ALERTMANAGER_SECRET=am: want ALERTMANAGER_URLS too"},
 		{"WEBHOOK_URL=https://example.org/", "WEBHOOK_URL: want WEBHOOK_SECRET too"},
 		{"WEBHOOK_SECRET=hook", "WEBHOOK_SECRET=hook: want WEBHOOK_URL too"},
-		{"OTLP_ENDPOINT=otel:4317", "OTLP_ENDPOINT=otel:4317: want a URL such as"},
+		{"OTLP_ENDPOINT=otel:4317", "OTLP_ENDPOINT: want a URL such as"},
 		{"OTLP_SECRET=otel", "OTLP_SECRET=otel: want OTLP_ENDPOINT too"},
 		{"DATA_VOLUME=/srv", "DATA_VOLUME=/srv: want pvc:NAME or hostpath:/FOLDER"},
 		{"DATA_VOLUME=hostpath:/srv", "want SERVER_NODE too"},
@@ -97,8 +100,8 @@ func TestBadValues(t *testing.T) {
 		if strings.Count(strings.ReplaceAll(r.output, bad.env, ""), "\n") > 1 && !strings.Contains(bad.env, "\n") {
 			t.Errorf("%s: more than one line: %q", bad.env, r.output)
 		}
-		if len(r.calls) > 0 {
-			t.Errorf("%s: kubectl was called: %q", bad.env, r.calls)
+		if len(r.changes()) > 0 {
+			t.Errorf("%s: the cluster was changed: %q", bad.env, r.changes())
 		}
 	}
 	if r := script(t, nil, []string{"DATA_VOLUME=pvc:a", "SERVER_REPLICAS=2"}); !strings.Contains(r.output,
@@ -146,21 +149,28 @@ func argsOf(t *testing.T, o objects, workload string) []string {
 	return workloads(t, o)[workload].Spec.Containers[0].Args
 }
 
+// changes returns the calls of kubectl that do more than read, without the folder of the manifests.
+func (r run) changes() (calls []string) {
+	for _, call := range r.calls {
+		if !strings.Contains(call, "get ") {
+			calls = append(calls, strings.ReplaceAll(call, r.folder+"/", ""))
+		}
+	}
+	return calls
+}
+
 // TestDeploy reads the calls of a first run: nothing is deleted, and nothing else is asked of kubectl.
 func TestDeploy(t *testing.T) {
 	r := script(t, cluster{"'get nodes -l '*": `printf 'False 192.0.2.1\nTrue 192.0.2.2 2001:db8::2\n'`}, nil)
 	if r.err != nil {
 		t.Fatalf("%v %s", r.err, r.output)
 	}
-	var changes []string
-	for _, call := range r.calls {
-		if !strings.Contains(call, "get ") {
-			changes = append(changes, strings.ReplaceAll(call, r.folder+"/", ""))
-		}
-	}
-	want := []string{"apply -f netchecker-ns.yml", "create -f -"}
+	changes := r.changes()
+	want := []string{"apply -f netchecker-ns.yml",
+		"annotate --overwrite namespace netchecker network-checker.ext/created-by=deploy.sh",
+		"create -f -", "create -f -", "apply -f -"}
 	for _, name := range []string{
-		"crd", "rbac", "priority", "networkpolicy", "server-dep", "server-svc", "mesh-svc", "agent-ds",
+		"rbac", "crd", "priority", "networkpolicy", "server-dep", "server-svc", "mesh-svc", "agent-ds",
 		"agent-hostnet-ds", "canary",
 	} {
 		want = append(want, "apply -f netchecker-"+name+".yml")
@@ -171,7 +181,9 @@ func TestDeploy(t *testing.T) {
 	for _, line := range []string{"no Prometheus operator, or no namespace monitoring", "DONE\n",
 		"- get latest agents reports:\n  curl 'http://192.0.2.2:31081/api/v1/agents/' | python3 -mjson.tool\n",
 		"- check connectivity with agents:\n  curl 'http://192.0.2.2:31081/api/v1/connectivity_check'\n",
-		"- get agents metrics:\n  curl 'http://192.0.2.2:31081/metrics'\n"} {
+		"- get agents metrics:\n  curl 'http://192.0.2.2:31081/metrics'\n",
+		"curl 'http://192.0.2.2:31081/api/v1/matrix'\n",
+		"kubectl -n netchecker get secret netchecker-password -o jsonpath='{.data.password}' | base64 -d\n"} {
 		if !strings.Contains(r.output, line) {
 			t.Errorf("output has no %q:\n%s", line, r.output)
 		}
@@ -193,20 +205,20 @@ func TestKeys(t *testing.T) {
 	}
 	a, b := secret(), secret()
 	for _, name := range []string{"gossip-key", "master-key"} {
-		key, err := base64.StdEncoding.DecodeString(a.StringData[name])
+		key, err := base64.StdEncoding.DecodeString(string(a.Data[name]))
 		if err != nil || len(key) != 32 {
 			t.Errorf("%s: %d bytes, %v", name, len(key), err)
 		}
-		if a.StringData[name] == b.StringData[name] {
+		if bytes.Equal(a.Data[name], b.Data[name]) {
 			t.Errorf("%s is the same every time", name)
 		}
 	}
-	if a.StringData["gossip-key"] == a.StringData["master-key"] {
+	if bytes.Equal(a.Data["gossip-key"], a.Data["master-key"]) {
 		t.Error("agents know the master key")
 	}
 	r := script(t,
 		cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys", "*'{.data.'*": "echo x"}, nil)
-	if r.err != nil || r.stdin != "" {
+	if r.err != nil || strings.Contains(r.stdin, "netchecker-keys") {
 		t.Errorf("a Secret that is there is not kept: %v %s", r.err, r.output)
 	}
 	r = script(t, cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys",
@@ -215,7 +227,7 @@ func TestKeys(t *testing.T) {
 		t.Errorf("half a Secret: %v %s", r.err, r.output)
 	}
 	for _, file := range []string{"netchecker-server-dep.yml", "netchecker-rbac.yml"} {
-		if text := read(filepath.Join(r.folder, file)); strings.Contains(text, "stringData") {
+		if text := read(filepath.Join(r.folder, file)); strings.Contains(text, "kind: Secret") {
 			t.Errorf("%s holds keys", file)
 		}
 	}
@@ -239,97 +251,130 @@ func TestWithOperator(t *testing.T) {
 	}
 }
 
-func TestPurge(t *testing.T) {
+func TestScript_PrunesOnlyItsOwnObjects(t *testing.T) {
+	t.Parallel()
+	const rbac, monitoring = "rbac.authorization.k8s.io/v1", "monitoring.coreos.com/v1"
 	c := operator()
-	c["*'rds-admin-binding --ignore'*"] = "echo 'cluster-admin system:serviceaccount:netchecker:default'"
-	r := script(t, c, []string{"PURGE=true"})
-	if r.err != nil {
-		t.Fatalf("%v %s", r.err, r.output)
+	c["'get -A -l '*"] = "echo '" + strings.Join([]string{
+		"ClusterRoleBinding||netchecker-server|" + rbac + "|netchecker|netchecker||",
+		"ClusterRoleBinding||netchecker-server-events|" + rbac + "|netchecker|netchecker||",
+		"ClusterRole||netchecker-server-events|" + rbac + "|netchecker|||",
+		"PriorityClass||netchecker|scheduling.k8s.io/v1|netchecker|||",
+		"ServiceMonitor|monitoring|netchecker-server|" + monitoring + "|netchecker|netchecker||",
+		"PrometheusRule|monitoring|netchecker-watchdog|" + monitoring + "|netchecker|||",
+		"PrometheusRule|monitoring|my-rules|" + monitoring + "|netchecker|||",
+		"ServiceMonitor|copies|netchecker-server|" + monitoring + "|netchecker|netchecker||",
+		"RoleBinding|a|netchecker-server-pods|" + rbac + "|netchecker|ops||",
+		"RoleBinding|b|netchecker-server-pods|" + rbac + "|netchecker|netchecker|Helm|",
+	}, "\n") + "'"
+	r := script(t, c, []string{"MON_RULES=incidents"})
+	deleted := slices.DeleteFunc(r.changes(), func(call string) bool { return !strings.Contains(call, "delete") })
+	want := []string{
+		"delete --ignore-not-found clusterrole.rbac.authorization.k8s.io/netchecker-server-events",
+		"delete --ignore-not-found priorityclass.scheduling.k8s.io/netchecker",
+		"-n monitoring delete --ignore-not-found prometheusrule.monitoring.coreos.com/netchecker-watchdog",
+		"delete --ignore-not-found clusterrolebinding.rbac.authorization.k8s.io/netchecker-server-events",
 	}
-	deleted := regexp.MustCompile(`delete .*-f .*/([a-z-]+\.yml)`)
-	var files []string
-	for _, call := range r.calls {
-		if m := deleted.FindStringSubmatch(call); m != nil {
-			files = append(files, m[1])
-		} else if strings.Contains(call, "apply") || strings.Contains(call, "create") {
-			t.Errorf("purging calls %q", call)
-		}
-	}
-	written, err := filepath.Glob(filepath.Join(r.folder, "*.yml"))
-	if err != nil || len(files) != len(written) || files[len(files)-1] != "netchecker-ns.yml" {
-		t.Errorf("deletes %q of %q, %v", files, written, err)
-	}
-	for _, call := range []string{
-		"-n netchecker delete --ignore-not-found secret/netchecker-keys lease/netchecker-server",
-		"delete clusterrolebinding rds-admin-binding",
-	} {
-		if !slices.Contains(r.calls, call) {
-			t.Errorf("no call %q in %q", call, r.calls)
-		}
-	}
-	if strings.Contains(r.output, "Use the following commands") {
-		t.Error("hints after a purge")
+	if r.err != nil || !slices.Equal(deleted, want) {
+		t.Errorf("%v: %q, want %q\n%s", r.err, deleted, want, r.output)
 	}
 }
 
-// TestConditionsAreForgotten: what the server wrote into the nodes goes with the last run that wants it.
-func TestConditionsAreForgotten(t *testing.T) {
-	had := cluster{"'get clusterrole netchecker-server-conditions '*": "echo found",
-		"'get nodes -o jsonpath='*": `printf 'node1 Ready NetcheckerNetworkReady\n` +
-			`node2 Ready\nnode3 NetcheckerNetworkReady Ready\n'`}
-	for _, c := range []struct {
-		env  []string
-		had  cluster
-		want []string
-	}{
-		{[]string{"NODE_CONDITIONS=true"}, had, nil},
-		{nil, nil, nil},
-		{nil, had, []string{"node1", "node3"}},
-		{[]string{"PURGE=true"}, had, []string{"node1", "node3"}},
-		{[]string{"PURGE=true", "NODE_CONDITIONS=true"}, had, []string{"node1", "node3"}},
+// stored is a cluster in which an earlier run has stored settings, each as NAME=VALUE.
+func stored(settings ...string) cluster {
+	var data []string
+	for _, setting := range settings {
+		name, value, _ := strings.Cut(setting, "=")
+		data = append(data, fmt.Sprintf("%q:%q", name, base64.StdEncoding.EncodeToString([]byte(value))))
+	}
+	return cluster{"*'get secret/netchecker-settings '*": "echo '{" + strings.Join(data, ",") + "}'"}
+}
+
+func TestScript_KeepsATagOnlyWithinItsRelease(t *testing.T) {
+	t.Parallel()
+	image := func(r run) string { return workloads(t, r.written(t))["netchecker-agent"].Spec.Containers[0].Image }
+	first := script(t, nil, nil)
+	settings := parse(t, "stdin", []byte(first.stdin))["Secret netchecker/netchecker-settings"].(*corev1.Secret).Data
+	release := string(settings["RELEASE"])
+	if len(settings) != 1 || image(first) != "netchecker-agent:"+release {
+		t.Fatalf("a run with defaults installs %s and stores %q", image(first), settings)
+	}
+	for _, c := range []struct{ release, tag, env, want string }{
+		{release, "IMAGE_TAG=mine", "", "mine"},
+		{release, "AGENT_IMAGE_TAG=mine", "IMAGE_TAG=next", "next"},
+		{"v0.1.0", "IMAGE_TAG=v0.1.0", "", release},
+		{"v0.1.0", "IMAGE_TAG=mine", "IMAGE_TAG=", release},
 	} {
-		r := script(t, c.had, c.env)
-		if r.err != nil {
-			t.Fatalf("%v: %v %s", c.env, r.err, r.output)
+		got := image(script(t, stored("RELEASE="+c.release, c.tag), strings.Fields(c.env)))
+		if got != "netchecker-agent:"+c.want {
+			t.Errorf("%v: %s", c, got)
 		}
-		var patched, order []string
-		for _, call := range r.calls {
-			if node, found := strings.CutPrefix(call, "patch node "); found {
-				patched = append(patched, strings.Fields(node)[0])
-				order = append(order, "patch")
-			} else if what, found := strings.CutPrefix(call, "delete --ignore-not-found clusterrole"); found {
-				order = append(order, what)
+	}
+	r := script(t, stored("RELEASE=v0.1.0", "IMAGE_TAG=mine"), nil)
+	if !strings.Contains(r.output, "IMAGE_TAG=mine was chosen for another release") || len(r.changes()) > 0 {
+		t.Errorf("%q after %s", r.changes(), r.output)
+	}
+}
+
+func TestScript_ResetsWhatDependsOnASetting(t *testing.T) {
+	t.Parallel()
+	c := stored("WEBHOOK_URL=https://a", "WEBHOOK_SECRET=b", "WEB_CONFIG_SECRET=c", "WEB_CONFIG_TLS=true")
+	same(t, script(t, c, []string{"WEBHOOK_URL=", "WEB_CONFIG_SECRET="}).written(t), script(t, nil, nil).written(t))
+}
+
+func TestScript_LosesNoFileOfTheUser(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	in := func(name string) string { return filepath.Join(dir, name) }
+	write := func(name, text string) {
+		if err := os.WriteFile(in(name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	deploy := func(env ...string) {
+		if r := script(t, nil, append(env, "KUBE_DIR="+dir)); r.err != nil {
+			t.Fatal(r.output)
+		}
+	}
+	copied := read(root + "/base/rbac.yaml")
+	write("mon.yml", "mine")
+	write("mon.yml.orig", "older")
+	write("netchecker-canary.yml", "my canary")
+	write("netchecker-rbac.yml", copied)
+	write("netchecker-crd.yml", "# Code generated by make manifests from an earlier run\n")
+	deploy("DISABLE_CHECKS=canary")
+	edited := read(in("netchecker-agent-ds.yml")) + "# mine\n"
+	write("netchecker-agent-ds.yml", edited)
+	deploy("DISABLE_CHECKS=canary", "HOST_AGENTS=false", "AGENT_ARGS=-probeurls=http://$(MY_HOST_IP)/?TOKEN")
+	for name, want := range map[string]string{
+		"mon.yml.orig": "older", "mon.yml.orig.2": "mine", "netchecker-canary.yml": "my canary",
+		"netchecker-rbac.yml.orig": copied, "netchecker-agent-ds.yml.orig": edited,
+		"netchecker-agent-hostnet-ds.yml": "",
+	} {
+		if got := read(in(name)); got != want {
+			t.Errorf("%s: %.80q, want %.80q", name, got, want)
+		}
+	}
+	if moved, _ := filepath.Glob(in("*.orig*")); len(moved) != 4 {
+		t.Errorf("moved aside: %q", moved)
+	}
+	if info, err := os.Stat(in("netchecker-agent-ds.yml")); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("a file with a token: %v, %v", info, err)
+	}
+}
+
+func TestScript_ChangesNothingAfterAFailedRead(t *testing.T) {
+	t.Parallel()
+	for _, what := range []string{
+		"secret/netchecker-settings", "deployment/netchecker-server", "configmap/netchecker-accepted-findings",
+		"namespace/netchecker", "crd", "-f", "-A",
+	} {
+		for _, purge := range []string{"PURGE=false", "PURGE=true"} {
+			r := script(t, cluster{"*'get " + what + " '*": "exit 1"}, []string{purge})
+			if r.err == nil || len(r.changes()) > 0 {
+				t.Errorf("%s without %s: %v, %q", purge, what, r.err, r.changes())
 			}
 		}
-		if !slices.Equal(patched, c.want) {
-			t.Errorf("%v: patches %q, want %q", c.env, patched, c.want)
-		}
-		// The server must not write any more, and the role tells the next run that this one did not finish.
-		want := []string{"binding/netchecker-server-conditions", "patch", "patch", "/netchecker-server-conditions"}
-		if len(c.want) > 0 && !slices.Equal(order, want) {
-			t.Errorf("%v: order %q, want %q", c.env, order, want)
-		}
-	}
-}
-
-// TestForeignNamespace: one that was there before is neither changed nor deleted.
-func TestForeignNamespace(t *testing.T) {
-	for _, purge := range []string{"false", "true"} {
-		r := script(t, cluster{"'get namespace ops '*": "printf ops//"}, []string{"PURGE=" + purge}, "ops")
-		if r.err != nil ||
-			slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
-			t.Errorf("PURGE=%s: %v %q", purge, r.err, r.calls)
-		}
-		r = script(t, cluster{"'get namespace ops '*": "printf ops/netchecker/privileged"},
-			[]string{"PURGE=" + purge}, "ops")
-		if r.err != nil ||
-			!slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
-			t.Errorf("PURGE=%s in our own: %v %q", purge, r.err, r.calls)
-		}
-	}
-	r := script(t, cluster{"'get namespace ops '*": "printf ops//restricted"}, nil, "ops")
-	if r.err == nil || !strings.Contains(r.output, "namespace ops enforces PodSecurity restricted") {
-		t.Errorf("%v %s", r.err, r.output)
 	}
 }
 
@@ -345,7 +390,7 @@ func TestNoCluster(t *testing.T) {
 // TestKubectlFails: whatever fails ends the script, which says so in its exit status.
 func TestKubectlFails(t *testing.T) {
 	for _, pattern := range []string{
-		"*'get namespace'*", "*netchecker-ns.yml", "*'get secret'*", "'create -f -'", "*netchecker-rbac.yml",
+		"*netchecker-ns.yml", "*'get secret'*", "'create -f -'", "*netchecker-rbac.yml",
 		"*agent-ds.yml", "'get crd'*",
 	} {
 		r := script(t, cluster{pattern: "echo forbidden >&2; exit 1"}, nil)
@@ -365,9 +410,15 @@ func TestEveryVariableIsSaid(t *testing.T) {
 	if !strings.HasPrefix(help, "Deploys ") {
 		t.Errorf("--help begins with %.40q", help)
 	}
+	list := regexp.MustCompile(`SETTINGS=\(([^)]*)`).FindStringSubmatch(read(root + "/script/settings.sh"))
+	settings := strings.Fields(list[1])
 	for _, d := range defaults {
 		if !strings.Contains(help, d[1]) {
 			t.Errorf("--help does not say %s", d[1])
+		}
+		isStored := slices.Contains(settings, d[1])
+		if isStored == slices.Contains([]string{"NS", "KUBE_DIR", "KUBE_USER", "ACCEPTED_FINDINGS"}, d[1]) {
+			t.Errorf("%s: stored is %v", d[1], isStored)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func forget(t *testing.T) []string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/node-conditions.md")
 	must(t, err)
-	script, err := os.ReadFile("../../../deploy/deploy.sh")
+	script, err := os.ReadFile("../../../deploy/script/objects.sh")
 	must(t, err)
 	found := regexp.MustCompile(`kubectl patch \{\} (--subresource=\S+) (--type=\S+) \\\n *-p '(.*)'`).
 		FindSubmatch(page)

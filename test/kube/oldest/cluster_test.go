@@ -74,9 +74,20 @@ func (c *cluster) imitateKubelets(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	nodes, err := c.Client().CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return
+	}
+	isDead := map[string]bool{}
+	for _, node := range nodes.Items {
+		isDead[node.Name] = slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionUnknown
+		})
+	}
 	for _, pod := range list.Items {
 		pods := c.Client().CoreV1().Pods(pod.Namespace)
 		switch {
+		case isDead[pod.Spec.NodeName]:
 		case pod.DeletionTimestamp != nil:
 			_ = pods.Delete(ctx, pod.Name, *metav1.NewDeleteOptions(0))
 		case pod.Spec.NodeName != "" && pod.Status.PodIP == "":

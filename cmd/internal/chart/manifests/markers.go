@@ -13,6 +13,8 @@ const markerPrefix = "# deploy.sh: "
 type marker struct {
 	// files and line are regular expressions for a path, and for a line without its indentation.
 	files, line string
+	// depth, unless zero, is the indentation that the line must have.
+	depth int
 	// becomes, unless empty, is what deploy.sh writes in place of the match. <NAME> is a
 	// variable of the script.
 	becomes string
@@ -52,6 +54,12 @@ func markers() []marker {
 		{line: `^runAsUser: .*`, becomes: "<RUN_AS_USER>"},
 		{line: `^fsGroup: .*`, becomes: "<FS_GROUP>"},
 
+		{files: "base/canary", line: `^podAffinity:$`, followedBy: []string{"CANARY_BESIDE_SERVER"}, indent: 2},
+
+		{files: agents, line: `^imagePullPolicy:`, followedBy: []string{"AGENT_ENV_FROM"}},
+		{files: agents, line: `^linkerd\.io/inject:`, followedBy: []string{"AGENT_CHECKSUM"}},
+		{files: hostAgents, line: `^app\.kubernetes\.io/part-of:`, depth: 8,
+			followedBy: []string{"HOSTNET_ANNOTATIONS"}, indent: -2},
 		{files: agents, line: `^affinity:$`, becomes: "<AGENT_AFFINITY>"},
 		{files: agents, line: `^- -reportinterval=.*`, becomes: "- -reportinterval=<AGENT_REPORT_INTERVAL>"},
 		{files: agents, line: `^- -token-file=`, followedBy: []string{"AGENT_WEB_ARGS"}},
@@ -61,6 +69,8 @@ func markers() []marker {
 		{files: agents, line: `^- serviceAccountToken:`, followedBy: []string{"AGENT_VOLUMES"}, indent: -6},
 
 		{files: server, line: `^accepted\.yaml: .*`, becomes: "accepted.yaml: <ACCEPTED_LIST>"},
+		{files: server, line: `^imagePullPolicy:`, followedBy: []string{"SERVER_ENV_FROM"}},
+		{files: server, line: `^linkerd\.io/inject:`, followedBy: []string{"SERVER_CHECKSUM"}},
 		{files: server, line: `^replicas: .*`, becomes: "replicas: <SERVER_REPLICAS>"},
 		{files: server, line: `^strategy: .*`, becomes: "<STRATEGY>"},
 		{files: server, line: `^prometheus\.io/scrape:`, followedBy: []string{"SCRAPE_SCHEME"}},
@@ -114,7 +124,8 @@ func (m marker) apply(lines, marks, following []string) (hasMatched bool) {
 	pattern, variables := regexp.MustCompile(m.line), strings.NewReplacer("<", "${", ">", "}")
 	for i, line := range lines {
 		text := strings.TrimLeft(line, " ")
-		if strings.HasPrefix(text, "#") || !pattern.MatchString(text) {
+		depth := len(line) - len(text)
+		if strings.HasPrefix(text, "#") || !pattern.MatchString(text) || m.depth != 0 && m.depth != depth {
 			continue
 		}
 		hasMatched = true
@@ -125,7 +136,7 @@ func (m marker) apply(lines, marks, following []string) (hasMatched bool) {
 			marks[i] = " " + markerPrefix + "${" + m.disabledBy + "}" + text
 		}
 		for _, name := range m.followedBy {
-			following[i] += "\n" + strings.Repeat(" ", len(line)-len(text)+m.indent) + markerPrefix + "${" + name + "}"
+			following[i] += "\n" + strings.Repeat(" ", depth+m.indent) + markerPrefix + "${" + name + "}"
 		}
 	}
 	return hasMatched
