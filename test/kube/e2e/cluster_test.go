@@ -199,6 +199,9 @@ func bringUp(t *testing.T, config cluster.Config) *world {
 	}
 	w := &world{Cluster: c, root: root, kube: c.Path("manifests"), port: 31081}
 	w.env = []string{"KUBE_DIR=" + w.kube, "AGENT_REPORT_INTERVAL=10", "READ_PODS_IN=kube-system"}
+	// The script would keep what one part has set for the next.
+	w.env = append(w.env, "ACCEPTED_FINDINGS=", "ALERTMANAGER_URLS=", "DISABLE_CHECKS=", "NODE_CONDITIONS=",
+		"SERVER_ARGS=", "SERVER_NODE=")
 	return w
 }
 
