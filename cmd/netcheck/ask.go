@@ -163,6 +163,10 @@ func (s *asker) unreachable(err error, within time.Duration) error {
 
 const serverHint = "; name the server with --server or NETCHECKER_SERVER"
 
+// credentialsHint names the ways to what a server withholds. With -web-config, only its users are one.
+const credentialsHint = "the right password, as NAME:PASSWORD in --server-user or NETCHECKER_SERVER_USER " +
+	"(the generated one has the name netchecker)"
+
 // refusal is an answer with another status than 200.
 type refusal struct {
 	status int
@@ -177,8 +181,7 @@ func (s *asker) refused(answer *http.Response) error {
 	var told struct{ Error string }
 	switch {
 	case answer.StatusCode == http.StatusUnauthorized:
-		r.text = fmt.Sprintf("%s: %s: --server-user or NETCHECKER_SERVER_USER says NAME:PASSWORD",
-			s.asked(), clean(answer.Status))
+		r.text = fmt.Sprintf("%s: %s: this needs %s", s.asked(), clean(answer.Status), credentialsHint)
 	case json.Unmarshal(reason, &told) == nil && told.Error != "":
 		r.text = fmt.Sprintf("%s: %s", s.asked(), clean(told.Error))
 	default:

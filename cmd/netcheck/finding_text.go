@@ -56,7 +56,10 @@ func layOut(f *diagnose.Finding, now time.Time, extent string) string {
 	if f.Detail != "" {
 		fmt.Fprintf(&b, "    %s\n", shortNames(f, f.Title, clean(f.Detail)))
 	}
-	if f.ClosedAt == nil || extent != brief {
+	switch {
+	case f.IsBrief:
+		fmt.Fprintf(&b, "    The steps and the evidence need %s.\n", credentialsHint)
+	case f.ClosedAt == nil || extent != brief:
 		writeRemedy(&b, f, extent)
 	}
 	fmt.Fprintf(&b, "    %s; id %s; %s, cause %s%s\n",

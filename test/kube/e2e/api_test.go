@@ -73,11 +73,15 @@ func (w *world) get(ctx context.Context, path string) (status int, body string, 
 	return status, body, err
 }
 
-// getVia asks through the node port of one node.
+// getVia asks through the node port of one node, with the password if that is known.
 func (w *world) getVia(ctx context.Context, n *cluster.Node, path string) (int, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	return fetch(ctx, w.HTTP(), fmt.Sprintf("http://%s:%d%s", n.Address, w.port, path))
+	user := ""
+	if password := w.password.Load(); password != nil {
+		user = "netchecker:" + *password + "@"
+	}
+	return fetch(ctx, w.HTTP(), fmt.Sprintf("http://%s%s:%d%s", user, n.Address, w.port, path))
 }
 
 func fetch(ctx context.Context, client *http.Client, url string) (int, string, error) {

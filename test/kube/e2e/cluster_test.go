@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +31,8 @@ type world struct {
 	kube string // the script's KUBE_DIR
 	env  []string
 	port int
+	// password is the generated one as of the last rollout; nil before.
+	password atomic.Pointer[string]
 	// read, unless nil, replaces the node port in get.
 	read func(ctx context.Context, path string) (status int, body string, err error)
 }
@@ -236,6 +239,9 @@ func (w *world) rolledOut(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	password := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-password", "--ignore-not-found",
+		"-o=go-template={{.data.password | base64decode}}")
+	w.password.Store(&password)
 	await(t, "the servers before are gone", func() error {
 		for _, p := range w.pods(t, "netchecker-server") {
 			if p.DeletionTimestamp != nil {

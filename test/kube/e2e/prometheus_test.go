@@ -129,6 +129,11 @@ func (p *prometheus) hasCountedReports(ctx context.Context, nodes int) error {
 
 // firing lists the alerts that fire, "name label=value …" with the labels that matter here.
 func (p *prometheus) firing(ctx context.Context) ([]string, error) {
+	return p.firingOf(ctx, "network", "node", "kind")
+}
+
+// firingOf is firing with other labels.
+func (p *prometheus) firingOf(ctx context.Context, labels ...string) ([]string, error) {
 	var data struct {
 		Alerts []struct {
 			State  string
@@ -145,7 +150,7 @@ func (p *prometheus) firing(ctx context.Context) ([]string, error) {
 		}
 		var text strings.Builder
 		text.WriteString(a.Labels["alertname"])
-		for _, label := range []string{"network", "node", "kind"} {
+		for _, label := range labels {
 			if value := a.Labels[label]; value != "" {
 				text.WriteString(" " + label + "=" + value)
 			}
