@@ -46,10 +46,11 @@ everything. It covers all pairs of nodes in the pod and host networks, MTU, DNS,
 node's NodePort, and the way from the API server to pods. It exits with 0 when all checks pass, with 2 when one fails,
 and with 1 when it cannot tell.
 
-It leaves out what the cluster does not admit, and says so. With --namespace it uses an existing namespace.`,
+It leaves out what the cluster does not admit, and says so. If that is the host network or a node, it exits with 1
+unless --skip or --node-selector excludes it. With --namespace it uses an existing namespace.`,
 		Example: `  netcheck test --registry registry.example.org/team
   netcheck test --junit network.xml --node-selector pool=gpu
-  netcheck test --namespace tools --values policies.yaml --require host-network
+  netcheck test --namespace tools --values policies.yaml --skip host-network
   netcheck test --duration 30m
   netcheck test --network 10.20.0.0/24`,
 		Args: func(cmd *cobra.Command, given []string) error {

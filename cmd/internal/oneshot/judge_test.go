@@ -111,7 +111,6 @@ func TestJudge_Verdicts(t *testing.T) {
 	silence := func(m *meshState) { m.silent = m.agents[:1] }
 	wantVerdicts(t, map[string]verdictCase{
 		"healthy":                  when(outcome.Passed, ""),
-		"no host network":          when(outcome.Passed, "", func(m *meshState) { m.hostRefusal = "denied" }),
 		"full-size probes pending": when(outcome.Unknown, causeTimeout, func(m *meshState) { m.probes.pending = 1 }),
 		"DNS not probed": when(outcome.Unknown, causeTimeout,
 			func(m *meshState) { m.service("b", 0).Kind = "tcp" }),
@@ -146,6 +145,7 @@ func TestJudge_ExcusesOnlyWhatIsCovered(t *testing.T) {
 		m.Findings = append(m.Findings, f)
 	}
 	noHosts := func(m *meshState) { m.hostRefusal = "denied" }
+	hostsOff := func(m *meshState) { m.hostRefusal = hostsOffByValues }
 	wantVerdicts(t, map[string]verdictCase{
 		"node that left":                    when(outcome.Passed, "", leave),
 		"node that left, and another fault": when(outcome.Failed, causeUndiagnosed, leave, breakPath),
@@ -157,8 +157,13 @@ func TestJudge_ExcusesOnlyWhatIsCovered(t *testing.T) {
 		"MTU fault, skipped":          when(outcome.Passed, "", lowerMTU, choosing("MTU", "")),
 		"MTU fault, skipped, and an outage": when(outcome.Failed, causeUndiagnosed, lowerMTU, breakPath,
 			choosing("MTU", "")),
-		"required host network": when(outcome.Unknown, causeRequired, noHosts, choosing("", "Host Network")),
-		"nothing is left that could be tested": when(outcome.Unknown, causeNothingTested, noHosts,
+		"host agents refused":                when(outcome.Unknown, causeNoHostAgents, noHosts),
+		"host agents refused, and an outage": when(outcome.Failed, causeUndiagnosed, noHosts, breakPath),
+		"host agents refused and skipped":    when(outcome.Passed, "", noHosts, choosing("host-network", "")),
+		"host agents off in the values":      when(outcome.Passed, "", hostsOff),
+		"required host network": when(outcome.Unknown, causeRequired, hostsOff,
+			choosing("", "Host Network")),
+		"nothing is left that could be tested": when(outcome.Unknown, causeNothingTested, hostsOff,
 			choosing("pod-network,mtu,dns,clusterip,api-server,api_server_to_pod", "")),
 	})
 }
@@ -180,13 +185,13 @@ func TestCheckService_ReadsEveryAgent(t *testing.T) {
 }
 
 func TestParseProbes_NeedsEveryProbe(t *testing.T) {
-	got, err := parseProbes(strings.NewReader(`destination,family,udp_state,tcp_state,mtu_state
-b,ipv4,ok,ok,ok
-b,ipv6,ok,ok,unknown
-b,ipv4,ok,unknown,ok
-b,ipv4,ok,ok,failing
-b,ipv4,failing,failing,failing
-gone,ipv4,unknown,unknown,unknown
+	got, err := parseProbes(strings.NewReader(`destination,family,udp_state,tcp_state,mtu_state,accepted
+b,ipv4,ok,ok,ok,
+b,ipv6,ok,ok,unknown,
+b,ipv4,ok,unknown,ok,
+b,ipv4,ok,ok,failing,
+b,ipv4,failing,failing,failing,
+gone,ipv4,unknown,unknown,unknown,
 `), map[string]bool{"b": true})
 	want := probeCounts{passed: 1, pending: 2, tooBig: 1, dead: 1, hasIPv4: true, hasIPv6: true}
 	if err != nil || got != want {

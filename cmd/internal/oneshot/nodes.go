@@ -45,6 +45,8 @@ type nodeTracker struct {
 	tolerations []corev1.Toleration
 	// joined is when each node was created; zero for those that were ready in the first list. It is nil before that.
 	joined map[string]time.Time
+	// isInitial has the nodes of the first list.
+	isInitial map[string]bool
 }
 
 // nodeSet is the nodes at one moment.
@@ -56,8 +58,10 @@ type nodeSet struct {
 	leftOut map[string][]string
 	// inTransit holds the nodes that are joining, leaving, gone or down for maintenance. Their faults do not count.
 	inTransit map[string]bool
-	cordoned  []string
-	seeds     []string
+	// awaited are the joining nodes that existed when the run began. A large cluster always has later ones.
+	awaited  []string
+	cordoned []string
+	seeds    []string
 	// taints are those of the ready node with the fewest.
 	taints []corev1.Taint
 }
@@ -80,7 +84,7 @@ func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 	set := &nodeSet{notReady: map[string]string{}, leftOut: map[string][]string{}, inTransit: map[string]bool{}}
 	isFirst := t.joined == nil
 	if isFirst {
-		t.joined = map[string]time.Time{}
+		t.joined, t.isInitial = map[string]time.Time{}, map[string]bool{}
 	}
 	for name := range t.joined {
 		set.inTransit[name] = true // unless it is still listed
@@ -90,7 +94,7 @@ func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 		n := &nodes[i]
 		delete(set.inTransit, n.Name)
 		if _, known := t.joined[n.Name]; !known {
-			t.joined[n.Name] = joinTime(n, isFirst, now)
+			t.joined[n.Name], t.isInitial[n.Name] = joinTime(n, isFirst, now), isFirst
 		}
 		if n.Spec.Unschedulable {
 			set.cordoned = append(set.cordoned, n.Name)
@@ -105,6 +109,8 @@ func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 			set.addReady(n)
 		}
 	}
+	isLater := func(node string) bool { return !t.isInitial[node] }
+	set.awaited = slices.DeleteFunc(slices.Clone(set.leftOut[isJoining]), isLater)
 	return set
 }
 
@@ -222,7 +228,7 @@ func (s *nodeSet) whyNone() string {
 	return "the cluster has none"
 }
 
-// check does not pass with a node that is NotReady: the network may be the reason.
+// check passes only if each node is tested, excluded by the user, or announced to be away.
 func (s *nodeSet) check() check {
 	text := count(len(s.ready), "node") + " tested."
 	if len(s.ready) == 1 {
@@ -232,9 +238,18 @@ func (s *nodeSet) check() check {
 	if len(parts) > 0 {
 		text += " Left out: " + strings.Join(parts, "; ") + "."
 	}
-	if len(s.notReady) > 0 {
+	switch {
+	case len(s.notReady) > 0: // the network may be the reason
 		text += " To accept that, cordon a node that is NotReady or exclude it with --node-selector."
 		return unknown(checkNodes, causeNodeNotReady, text).after(steadyTime)
+	case len(s.awaited) > 0: // until joinGrace ends
+		return unknown(checkNodes, causeNotServing, text).after(forever)
+	case len(s.leftOut[notLinux]) > 0:
+		text += " To accept that, pass --node-selector kubernetes.io/os=linux."
+		return unknown(checkNodes, causeNodeUntested, text)
+	case len(s.leftOut[isVirtual]) > 0:
+		text += " To accept that, pass --node-selector 'type!=virtual-kubelet,eks.amazonaws.com/compute-type!=fargate'."
+		return unknown(checkNodes, causeNodeUntested, text)
 	}
 	return passed(checkNodes, text)
 }

@@ -2,6 +2,7 @@ package oneshot
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,9 +38,27 @@ func TestNodes_SayWhatIsLeftOut(t *testing.T) {
 		node("d", "True", "type", "virtual-kubelet"), rebooting,
 	}
 	want := "1 node tested. There is no path between nodes to test. Left out: e (cordoned and not ready); " +
-		"c (not Linux); b (not matched by --node-selector); d (virtual, without DaemonSets)."
-	if c := tracker.classify(nodes, time.Now()).check(); c.Status != outcome.Passed || c.Message != want {
+		"c (not Linux); b (not matched by --node-selector); d (virtual, without DaemonSets). " +
+		"To accept that, pass --node-selector kubernetes.io/os=linux."
+	if c := tracker.classify(nodes, time.Now()).check(); c.Cause != causeNodeUntested || c.Message != want {
 		t.Errorf("got %s: %s", c.Status, c.Message)
+	}
+}
+
+func TestNodes_PassOnceTheAdvisedSelectorExcludesThem(t *testing.T) {
+	for _, label := range [][]string{
+		{"kubernetes.io/os", "windows"}, {"type", "virtual-kubelet"}, {"eks.amazonaws.com/compute-type", "fargate"},
+	} {
+		nodes, tracker := []corev1.Node{node("a", "True"), node("b", "True", label...)}, trackerFor(t, "")
+		c := tracker.classify(nodes, time.Now()).check()
+		_, selector, isAdvised := strings.Cut(c.Message, "pass --node-selector ")
+		if c.Status != outcome.Unknown || !isAdvised {
+			t.Fatalf("%v: %+v", label, c)
+		}
+		tracker = trackerFor(t, strings.Trim(selector, "'."))
+		if c := tracker.classify(nodes, time.Now()).check(); c.Status != outcome.Passed {
+			t.Errorf("%v, with %s: %+v", label, selector, c)
+		}
 	}
 }
 
@@ -64,7 +83,7 @@ func TestNodes_GraceCountsFromTheCreation(t *testing.T) {
 		nodes[i].CreationTimestamp = metav1.NewTime(now.Add(-joinGrace / 2))
 	}
 	set := tracker.classify(nodes, now)
-	if c := set.check(); c.Status != outcome.Passed || !slices.Equal(set.ready, []string{"fresh"}) {
+	if c := set.check(); c.Cause != causeNotServing || !slices.Equal(set.ready, []string{"fresh"}) {
 		t.Errorf("%+v, ready: %v", c, set.ready)
 	}
 	if c := tracker.classify(nodes, now.Add(joinGrace/2)).check(); c.Cause != causeNodeNotReady {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -101,6 +102,9 @@ func (r *run) checkMesh(ctx context.Context) []check {
 }
 
 func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
+	if err := r.checkVersion(ctx); err != nil {
+		return err
+	}
 	var overview reply.Overview
 	if err := r.readJSON(ctx, "/api/v1/overview", nil, &overview); err != nil {
 		return err
@@ -183,6 +187,9 @@ func (r *run) describe(ctx context.Context, result *Result) {
 }
 
 func lostContact(err error) []check {
+	if _, isLasting := errors.AsType[*setupError](err); isLasting {
+		return []check{setupCheck(err)}
+	}
 	message := outcome.Sentence("no results: " + err.Error())
 	return []check{unknown(checkSetup, causeUnreachable, message).after(silenceTime)}
 }

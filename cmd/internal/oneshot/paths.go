@@ -94,7 +94,7 @@ func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds .
 	v := m.judgePaths(excused, kinds)
 	switch {
 	case name == checkHostNetwork && m.hostRefusal != "":
-		return skipped(name, outcome.Sentence("not tested, because "+m.hostRefusal))
+		return m.checkWithoutHosts()
 	case v.Failing+v.Degraded > v.excusedBad:
 		return failed(name, causeUndiagnosed, fmt.Sprintf("Of %s, %d are failing and %d degraded.",
 			count(v.Total, "path"), v.Failing, v.Degraded))
@@ -105,6 +105,19 @@ func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds .
 		return skipped(name, "Not tested: it takes two nodes that report.")
 	}
 	return m.checkWorkingPaths(name, &v)
+}
+
+// hostsOffByValues is the hostRefusal that the user has chosen in the values.
+const hostsOffByValues = "the values turn its agents off"
+
+// checkWithoutHosts is the check of the host network in a mesh without host agents. --skip replaces it later.
+func (m *meshState) checkWithoutHosts() check {
+	text := outcome.Sentence("not tested, because " + m.hostRefusal)
+	if m.hostRefusal == hostsOffByValues {
+		return skipped(checkHostNetwork, text)
+	}
+	return unknown(checkHostNetwork, causeNoHostAgents, "Three of the four kinds of path need agents in the host "+
+		"network. "+text+" To accept that, pass --skip host-network.")
 }
 
 // checkWorkingPaths judges paths of which none fails the test.

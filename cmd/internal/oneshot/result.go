@@ -37,6 +37,8 @@ const (
 	causeMissingRights = launch.CauseMissingRights
 	causeNoNodes       = "no_nodes"
 	causeNodeNotReady  = "node_not_ready"
+	causeNodeUntested  = "node_untested"
+	causeNoHostAgents  = "no_host_agents"
 	causeNotAdmitted   = launch.CauseNotAdmitted
 	causeUnschedulable = launch.CauseUnschedulable
 	causeImagePull     = launch.CauseImagePull
@@ -145,12 +147,14 @@ func (c *check) weight() int {
 		return step
 	case c.Status == outcome.Failed:
 		return step + 1
+	case c.Cause == causeNoHostAgents, c.Cause == causeNodeUntested: // a flag accepts these, and would hide no other
+		return step + 4
 	case c.Status == outcome.Unknown && c.Cause != causeTimeout:
 		return step + 2
 	case c.Status == outcome.Unknown:
 		return step + 3
 	}
-	return step + 4
+	return step + 5
 }
 
 // setupError is an error with a cause of its own.

@@ -87,6 +87,8 @@ type run struct {
 	nodes    nodeTracker
 	server   Server
 	measured measurements
+	// isVersionChecked is set once the server has shown a version that fits.
+	isVersionChecked bool
 	// proxied holds the result of the API server's request to each agent pod, by pod name; nil is success.
 	proxied map[string]error
 	watch   *watcher
@@ -180,6 +182,8 @@ func (r *run) plan(ctx context.Context) (*manifests, error) {
 	}
 	if r.Checks.skips(checkHostNetwork) {
 		in.hostRefusal = "it is skipped"
+	} else if hasAgents, isSet := chart.Lookup[bool](values, "agent.hostAgents"); isSet && !hasAgents {
+		in.hostRefusal = hostsOffByValues
 	}
 	if r.Checks.skips(checkNodePorts) {
 		in.nodePortRefusal = "it is skipped"
@@ -189,7 +193,10 @@ func (r *run) plan(ctx context.Context) (*manifests, error) {
 		return nil, err
 	}
 	if plan.hostAgents == nil {
-		in.hostRefusal = cmp.Or(in.hostRefusal, "the values or the platform turn its agents off")
+		in.hostRefusal = cmp.Or(in.hostRefusal, "the platform admits no agents there")
+	}
+	if in.hostRefusal != "" || in.isSecondNetwork() { // no check would use the open port
+		in.nodePortRefusal = cmp.Or(in.nodePortRefusal, "it takes agents in the host network")
 	}
 	return plan, r.reviewRights(ctx, plan)
 }

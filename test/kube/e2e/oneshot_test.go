@@ -285,11 +285,15 @@ func oddCluster(t *testing.T, w *world) {
 	w.awaitRefusal(t, refusal, "run", "p", "--image=none", `--overrides={"spec": {"hostNetwork": true}}`)
 	together(t, w,
 		part{"StartingNode", func(t *testing.T, w *world) {
-			w.startTest(t).want(0, "", "dead (still joining)", "windows (not Linux)")
+			w.startTest(t, "--skip=host-network").want(1, "node_not_ready", "dead (NotReady", "windows (not Linux)")
 		}},
 		part{"SelectedNodes", func(t *testing.T, w *world) {
 			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)").
-				want(0, "", "2 nodes tested", refusal, "skipped: host network")
+				want(1, "no_host_agents", "2 nodes tested", refusal, "--skip host-network")
+		}},
+		part{"SkippedHosts", func(t *testing.T, w *world) {
+			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)", "--skip=host-network").
+				want(0, "", "2 nodes tested", "skipped: host network")
 		}},
 	)
 }
