@@ -164,7 +164,7 @@ func (s *installedServer) Get(ctx context.Context, path string, query url.Values
 	case s.http != nil:
 	case s.isNamed:
 		err = s.openURL("--server", s.url)
-	case s.env != "":
+	case s.env != "" && s.kubeconfig == "" && s.context == "": // it may be the server of another cluster
 		err = s.openURL("NETCHECKER_SERVER", s.env)
 	default:
 		err = s.openCluster()

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -18,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"netchecker/cmd/cli"
+	"netchecker/cmd/internal/demomark"
 	"netchecker/internal/parse"
 	"netchecker/mesh/kube"
 	"netchecker/mesh/kube/forward"
@@ -46,11 +48,12 @@ type where struct {
 	env string
 	// proxy finds the proxy for a URL; nil where none is used.
 	proxy func(*url.URL) (*url.URL, error)
-	// local is the address of the server on this machine, if there is one. plain is tried after the cluster, since
-	// other programs often have its port.
-	local, plain string
-	// plugin is set when kubectl called us: then the cluster is meant, not this machine.
-	plugin bool
+	// local and plain are where servers on this machine may answer, and demoMark shows that the first is the demo.
+	local, plain, demoMark string
+	// meansCluster is set if kubectl has called netcheck, or KUBECONFIG is set. No local server is asked then.
+	meansCluster bool
+	// stderr returns where a choice is reported that the user may not expect; nil for nowhere.
+	stderr func() io.Writer
 }
 
 func newWhere(plugin bool, getenv func(string) string) where {
@@ -61,7 +64,9 @@ func newWhere(plugin bool, getenv func(string) string) where {
 		proxy:     proxies(getenv),
 		local:     localAddress,
 		plain:     plainAddress,
-		plugin:    plugin,
+		demoMark:  demomark.Socket,
+
+		meansCluster: plugin || getenv("KUBECONFIG") != "",
 	}
 }
 
@@ -79,6 +84,7 @@ var clusterFlags = []string{"kubeconfig", "context", "namespace"}
 
 // flags gives a command the flags that say which server.
 func (s *asker) flags(cmd *cobra.Command) {
+	s.stderr = cmd.ErrOrStderr
 	flags := cmd.PersistentFlags()
 	flags.StringVar(&s.url, "server", "",
 		"`URL` or host:port of the server, with user and password if it needs them; also from NETCHECKER_SERVER")
@@ -98,7 +104,7 @@ func (s *asker) flags(cmd *cobra.Command) {
 }
 
 // open settles which server is meant, as far as that can be told without asking anybody: --server, or
-// the cluster that a flag names, else NETCHECKER_SERVER, else, as a plugin of kubectl or with a
+// the cluster that a flag names, else NETCHECKER_SERVER, else, as a plugin of kubectl, with KUBECONFIG or with a
 // password, the cluster that kubectl would take. What is left is settled by settle.
 func (s *asker) open(given func(flag string) bool) error {
 	cluster := ""
@@ -120,36 +126,48 @@ func (s *asker) open(given func(flag string) bool) error {
 		return nil
 	case s.env != "":
 		return s.openURL("NETCHECKER_SERVER", s.env)
-	case s.plugin, s.user != "": // a password is not for whoever listens on this machine
+	case s.meansCluster, s.user != "": // a password is not for whoever listens on this machine
 		return s.openCluster()
 	}
 	s.undecided = true
 	return s.openURL("the default", "http://"+s.local)
 }
 
-// settle takes the server on this machine, of a demonstration or of a node, if anything answers there,
-// else the cluster that kubectl would take, else the server of a plain host.
+// settle takes the demo while it runs, else the cluster that kubectl would take. Only without a kubeconfig does it take
+// another server on this machine, which may be that of any cluster.
 func (s *asker) settle(ctx context.Context) error {
-	if accepts(ctx, s.local) {
+	if demomark.IsSet(s.demoMark) {
+		s.noteDemo()
 		s.undecided = false
 		return nil
+	}
+	err := s.openCluster()
+	if errors.Is(err, errNoKubeconfig) {
+		err = s.openLocal(ctx)
+	}
+	s.undecided = err != nil
+	return err
+}
+
+// noteDemo names the demo to a user who may have meant a cluster.
+func (s *asker) noteDemo() {
+	if _, err := kube.Load("", ""); !errors.Is(err, kube.ErrNoCluster) && s.stderr != nil {
+		fmt.Fprintf(s.stderr(), "note: the demo at %s answers; for a cluster, pass --context\n", s.name())
+	}
+}
+
+// openLocal takes the node port or the port of a plain host's server.
+func (s *asker) openLocal(ctx context.Context) error {
+	for _, address := range []string{s.local, s.plain} {
+		if accepts(ctx, address) {
+			return s.openURL("the default", "http://"+address)
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	none := s.base.Redacted()
-	err := s.openCluster()
-	switch {
-	case errors.Is(err, errNoKubeconfig) && accepts(ctx, s.plain):
-		err = s.openURL("the default", "http://"+s.plain)
-	case errors.Is(err, errNoKubeconfig):
-		return fmt.Errorf("no server at %s and no kubeconfig: "+
-			"name the server with --server URL or --kubeconfig FILE", none)
-	case err != nil:
-		return fmt.Errorf("no server at %s, and %w", none, err)
-	}
-	s.undecided = err != nil
-	return err
+	return fmt.Errorf("no server at http://%s and no kubeconfig: "+
+		"name the server with --server URL or --kubeconfig FILE", s.local)
 }
 
 // accepts reports whether a TCP address on this machine accepts connections.

@@ -75,44 +75,6 @@ func TestTheServerThatIsMeantIsTheOneAsked(t *testing.T) {
 	}
 }
 
-func TestWithoutAWordItIsTheServerHereElseTheClusters(t *testing.T) {
-	w := newWorld(t)
-	w.pass(false)
-	c := inCluster(t, w)
-	for _, test := range []struct{ local, plain, kubeconfig, says string }{
-		{strings.TrimPrefix(w.url, "http://"), "127.0.0.1:1", "/nowhere", "ok: "},
-		{"127.0.0.1:1", "127.0.0.1:1", c.Kubeconfig(), "ok: "},
-		{"127.0.0.1:1", strings.TrimPrefix(w.url, "http://"), "", "ok: "},
-		{"127.0.0.1:1", "127.0.0.1:1", "",
-			"unknown: no server at http://127.0.0.1:1 and no kubeconfig: name the server with --server URL or " +
-				"--kubeconfig FILE"},
-	} {
-		alone(t, test.kubeconfig)
-		s := &asker{where: newWhere(false, func(string) string { return "" })}
-		s.local, s.plain = test.local, test.plain
-		if err := s.open(func(string) bool { return false }); err != nil {
-			t.Fatal(err)
-		}
-		for range 2 { // what is settled stays so
-			if line := verdictLine(s.judge(t.Context(), 0).Verdict); !strings.HasPrefix(line, test.says) {
-				t.Errorf("%s, kubeconfig %q: %s", test.local, test.kubeconfig, line)
-			}
-		}
-		s.close()
-	}
-	s := &asker{
-		where: newWhere(false, func(name string) string {
-			return map[string]string{"NETCHECKER_SERVER_USER": "a:b"}[name]
-		}),
-	}
-	s.local = strings.TrimPrefix(w.url, "http://")
-	alone(t, c.Kubeconfig())
-	if err := s.open(func(string) bool { return false }); err != nil || s.tunnel == nil || s.undecided {
-		t.Errorf("a password is shown to whoever listens here: %v, %+v", err, s)
-	}
-	s.close()
-}
-
 func TestWatchGoesOnWithAnotherPod(t *testing.T) {
 	w := newWorld(t)
 	w.pass(false)

@@ -16,7 +16,7 @@ import (
 	"netchecker/test/oracle"
 )
 
-// demoServer is where the demonstration's server answers: the node port of a cluster, which netcheck tries first.
+// demoServer is where the demonstration's server answers: the node port of a cluster.
 const demoServer = "127.0.0.1:31081"
 
 // fault is what the demonstration breaks: the stage says in words how.
@@ -58,9 +58,18 @@ func demo(ctx context.Context, in *os.File, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "\nThe mesh goes on running, and bin/netcheck history shows what happened. Ctrl-C ends it.")
+	fmt.Fprintf(out, "\nThe mesh goes on running, and %s history shows what happened. Ctrl-C ends it.\n",
+		netcheckCall())
 	<-ctx.Done()
 	return nil
+}
+
+// netcheckCall returns how the user asks the demo. KUBECONFIG would make netcheck ask that cluster.
+func netcheckCall() string {
+	if os.Getenv("KUBECONFIG") != "" {
+		return "bin/netcheck --server " + demoServer
+	}
+	return "bin/netcheck"
 }
 
 // whileBroken invites the user to look at the fault.
@@ -69,7 +78,7 @@ node3 stays broken. Open http://%[1]s/ in a browser, or try these in another ter
 
   curl 'http://%[1]s/api/v1/matrix?format=text'
   curl 'http://%[1]s/api/v1/connectivity_check'
-  bin/netcheck explain node3
+  %[2]s explain node3
 
 Press Enter to repair it, or Ctrl-C to quit.
 `
@@ -91,7 +100,7 @@ func (s *stage) play(ctx context.Context, in *os.File, out io.Writer) error {
 		return heal()
 	}
 	printFinding(ctx, out, f)
-	fmt.Fprintf(out, whileBroken, demoServer)
+	fmt.Fprintf(out, whileBroken, demoServer, netcheckCall())
 	if !awaitEnter(ctx, in, out) {
 		return nil
 	}

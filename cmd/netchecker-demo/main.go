@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"netchecker/cmd/cli"
+	"netchecker/cmd/internal/demomark"
 )
 
 func main() {
@@ -35,6 +36,10 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(*seconds)*time.Second)
 		defer cancel()
+	}
+	// Without the mark, netcheck needs --server where there is a kubeconfig. A second demo fails at its port.
+	if mark, err := demomark.Set(demomark.Socket); err == nil {
+		defer mark.Close()
 	}
 	return demo(ctx, os.Stdin, os.Stdout)
 }

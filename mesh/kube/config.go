@@ -26,7 +26,7 @@ type Config struct {
 }
 
 // Load finds the way to a cluster as kubectl does: by the kubeconfig file, with "" by the files that
-// KUBECONFIG lists or ~/.kube/config, and without any of those by the service account of this pod.
+// KUBECONFIG lists or ~/.kube/config, and without both by the service account of this pod.
 // Of a kubeconfig it takes the named context, with "" the current one. It reads files and asks
 // nobody. Without any kubeconfig and outside a pod it returns ErrNoCluster; its other errors are one
 // line with the file and what of it is wrong.
@@ -41,6 +41,9 @@ func Load(file, context string) (Config, error) {
 		return Config{}, explain(named, err)
 	}
 	if file == "" && context == "" && len(raw.Contexts) == 0 && len(raw.Clusters) == 0 {
+		if named != clientcmd.RecommendedHomeFile { // the pod's cluster may not be the one that KUBECONFIG means
+			return Config{}, fmt.Errorf("no kubeconfig in KUBECONFIG: %q is missing or has no cluster", named)
+		}
 		config, namespace, err := inCluster()
 		return Config{REST: config, Namespace: namespace}, err
 	}
