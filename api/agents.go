@@ -31,7 +31,7 @@ func (s *Server) getReport(c echo.Context) error {
 		return wire.Failf(http.StatusInternalServerError,
 			"agent %q: cannot tell whether it reported: %w", name, behind)
 	}
-	if rec == nil {
+	if rec == nil || rec.HasDeparted() {
 		return wire.Failf(http.StatusNotFound, "there is no such entry in the agent cache: %q", name)
 	}
 	body, err := json.Marshal(&rec.Report)

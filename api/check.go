@@ -206,6 +206,9 @@ func (s *Server) Sweep(ctx context.Context) error {
 	var gone []string
 	used := map[string]bool{}
 	for _, rec := range records {
+		if s.keepsMark(rec, now) {
+			continue
+		}
 		if !exists[rec.Name] && now.Sub(rec.LastUpdated) > vanishedAfter {
 			gone = append(gone, rec.Name)
 			continue

@@ -28,7 +28,7 @@ type Expecter interface {
 }
 
 // rosterExpecter stands for Kubernetes where there is none: what gossip retains exists, and so does
-// every agent, old or unknown to gossip, whose rows come or that reported within ReportTTL.
+// every agent, old or unknown to gossip, whose rows come or whose report has not expired.
 type rosterExpecter struct {
 	s    *Server
 	view func() *mesh.View
@@ -46,11 +46,14 @@ func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
 	}
 	out := make([]ExpectedPod, 0, len(records))
 	for m := range e.members {
-		interval := wire.DefaultInterval
-		if r := byName[m.Name]; r != nil {
+		interval, r := wire.DefaultInterval, byName[m.Name]
+		if r != nil {
 			interval = r.Interval()
 		}
 		delete(byName, m.Name)
+		if r != nil && r.HasDeparted() {
+			continue
+		}
 		if m.Life == mesh.Left && now.Sub(m.Since) > vanishedAfter {
 			continue // Sweep must remove its record before gossip forgets that it left, or that would be outdated
 		}
@@ -59,12 +62,31 @@ func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
 		due := m.Life == mesh.Dead || m.Life == mesh.Alive && now.Sub(m.Since) > 2*interval
 		out = append(out, ExpectedPod{Name: m.Name, Key: m.Key, Due: due})
 	}
+	latest := latestReports(records)
 	for _, r := range records {
-		if byName[r.Name] != nil && now.Sub(r.LastUpdated) <= e.s.cfg.ReportTTL && !e.s.replaced(r) {
+		if byName[r.Name] != nil && e.isStillExpected(r, latest[r.Key()], now) {
 			out = append(out, ExpectedPod{Name: r.Name, Key: r.Key(), Due: true})
 		}
 	}
 	return out, nil
+}
+
+// isStillExpected decides on an agent that only its record shows. latest is the last report from its node and network,
+// which replaces it only after ReportTTL: an original agent may run beside another one.
+func (e rosterExpecter) isStillExpected(r *wire.Record, latest, now time.Time) bool {
+	isSuperseded := latest.Sub(r.LastUpdated) > e.s.cfg.ReportTTL
+	return !r.HasDeparted() && !e.s.hasExpired(r, now) && !e.s.replaced(r) && !isSuperseded
+}
+
+// latestReports returns when each network of each named node last reported.
+func latestReports(records []*wire.Record) map[mesh.Key]time.Time {
+	latest := make(map[mesh.Key]time.Time, len(records))
+	for _, r := range records {
+		if key := r.Key(); key.Node != "" && r.LastUpdated.After(latest[key]) {
+			latest[key] = r.LastUpdated
+		}
+	}
+	return latest
 }
 
 // members yields the agents of the roster, and those whose rows come though gossip knows nothing of them.

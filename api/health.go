@@ -118,6 +118,7 @@ const indexText = `netchecker server %s
 /api/v1/events                   the same as server-sent events
 /api/v1/latency?path=pod-to-pod  round trips between all nodes, a byte each
 /api/v1/throughput               POST: the throughput between two nodes: ?source=NODE&destination=NODE
+/api/v1/retire?node=NODE         POST: stop expecting a dead host, outside Kubernetes
 /api/v1/latency/history          round trips of the last hour between two nodes: ?source=NODE&destination=NODE
 /api/v1/latency/node             a node's median round trips of the last hour: ?node=NODE
 /api/v1/probes                   loss and latency by minute, and the worst nodes: ?at=TIME or ?since=TIME&until=TIME

@@ -336,13 +336,13 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	return out
 }
 
-// wantsReport reports whether an agent should send its report now, because the store has none.
+// wantsReport reports whether an agent should send its report now, because the store has no current one.
 func (s *Server) wantsReport(name string, now time.Time) bool {
 	if s.news.reportPace.TokensAt(now) < 1 {
 		return false
 	}
 	record, err := s.cfg.Store.Get(context.Background(), name)
-	return err == nil && record == nil && s.news.reportPace.AllowN(now, 1)
+	return err == nil && (record == nil || s.isHostOutdated(record)) && s.news.reportPace.AllowN(now, 1)
 }
 
 // addRequests adds what the diagnosis wants the agent to look up and to probe.

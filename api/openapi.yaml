@@ -11,8 +11,8 @@ info:
     `/api/v1/agents/…` and `/api/v1/connectivity_check` are as they were in k8s-netchecker-server.
 
     Every request with GET also works with HEAD. A path that is not described is answered 404 and a method 405, both with
-    such an error. A client on another host needs the server's password for `/api/v1/explain` and `/api/v1/throughput`,
-    and gets findings in `brief` without it. A server with users in `-web-config` answers anonymous requests with 401 in plain text.
+    such an error. A client on another host needs the server's password for `/api/v1/explain`, `/api/v1/throughput`
+    and `/api/v1/retire`, and gets findings in `brief` without it. A server with users in `-web-config` answers anonymous requests with 401 in plain text.
     The examples are answers of a lab of three nodes in which node3 has closed udp/8472, unless they say otherwise.
     Their lists and probes are shortened. That of the matrix has `detail=full`.
 security:
@@ -702,6 +702,38 @@ paths:
         "502": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
         "504": {$ref: "#/components/responses/Error"}
+  /api/v1/retire:
+    post:
+      tags: [network]
+      summary: Stops expecting a dead host
+      description: |
+        For a server without Kubernetes. The host's finding closes, and it is expected again when its agent reports. The
+        status is 404 for an unknown host, 409 for one that still reports and in Kubernetes, and 503 in the server's first 15 s.
+      operationId: postRetire
+      parameters:
+        - name: node
+          in: query
+          required: true
+          description: the host's name
+          schema: {$ref: "#/components/schemas/Name"}
+      responses:
+        "200":
+          description: the host is retired, and the store has that
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node]
+                additionalProperties: false
+                properties:
+                  node: {$ref: "#/components/schemas/Name"}
+              example: {node: db-3}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "500": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
   /api/v1/history:
     get:
       tags: [network]

@@ -163,6 +163,8 @@ type Config struct {
 	Guard *guard.Guard
 	// ReportTTL is how long an agent nobody expects is remembered after its last report; 0 means an hour.
 	ReportTTL time.Duration
+	// KeepsHosts expects an agent that has reported until it is retired, where Expected is nil.
+	KeepsHosts bool
 	// MaxAgents bounds the agents and records; 0 means twice the Peers, and at least 20,200.
 	MaxAgents int
 	// Version is what the index says of this program.
@@ -305,7 +307,7 @@ func (s *Server) connect() {
 	s.gate, s.enroller = trust.NewGate(t), trust.NewEnroller(t, cfg.Enrolment, s.place)
 	reported := func(rec *wire.Record, now time.Time) { s.book.reported(rec.Label(), rec.Interval(), now, now) }
 	s.intake = intake.New(intake.Config{
-		Trust: s.gate, Store: cfg.Store, Matrix: cfg.Matrix, Roster: cfg.Roster,
+		Trust: s.gate, Store: s.intakeStore(), Matrix: cfg.Matrix, Roster: cfg.Roster,
 		Answer: s.answer, Sighted: cfg.Sighted, Measured: s.measuring.measured, Reported: reported,
 		Peers: cfg.Peers, MaxAgents: maxAgents, Now: s.now, Log: s.log,
 	})
@@ -335,6 +337,7 @@ func (s *Server) Handler() http.Handler {
 	post("/api/v1/agents/:name/row", s.intake.PostRow)
 	post("/api/v1/agents/:name/enrol", s.postEnrol)
 	post("/api/v1/throughput", s.postThroughput)
+	post("/api/v1/retire", s.postRetire)
 	read("/api/v1/agents/:name", s.getReport, large(s.answers))
 	read("/api/v1/agents/", s.getReports, large(s.answers), compressed)
 	read("/api/v1/agents", s.getReports, large(s.answers), compressed)

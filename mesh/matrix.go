@@ -169,6 +169,13 @@ func (m *Matrix) Forget(before time.Time) {
 	m.dropUnlisted(func(e *entry) bool { return e.received.Before(before) })
 }
 
+// ForgetNodes drops the rows of some nodes, but for those of agents in the roster.
+func (m *Matrix) ForgetNodes(nodes map[string]bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.dropUnlisted(func(e *entry) bool { return nodes[e.row.Source.Node] })
+}
+
 // dropUnlisted drops the chosen rows of agents that are not in the roster.
 func (m *Matrix) dropUnlisted(isChosen func(*entry) bool) {
 	if m.used.unlisted == 0 {

@@ -105,6 +105,8 @@ type Registry struct {
 	// Retain is how long a dead agent stays expected; LeftRetain how long one that left on purpose
 	// is kept for its successor to replace it.
 	Retain, LeftRetain time.Duration
+	// KeepsAgents exempts dead agents from Retain: they stay until they are replaced or Gone.
+	KeepsAgents bool
 	// BoundStrangers bounds the members that prove nothing. It is for those who know an authority.
 	BoundStrangers    bool
 	members           map[string]Member
@@ -221,7 +223,8 @@ func (r *Registry) Expire(now time.Time) {
 			age = now.Sub(at)
 		}
 		superseded := m.Role == RoleAgent && holders()[m.ID()].Name != name
-		if superseded || m.Life == Dead && age > r.Retain || m.Life == Left && age > r.LeftRetain {
+		isKept := r.KeepsAgents && m.Role == RoleAgent
+		if superseded || m.Life == Dead && age > r.Retain && !isKept || m.Life == Left && age > r.LeftRetain {
 			r.bury(m, now)
 		}
 	}

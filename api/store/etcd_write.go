@@ -60,7 +60,7 @@ func (e *Etcd) write(ctx context.Context, batch []change) (n int, err error) {
 			ops = append(ops, clientv3.OpTxn([]clientv3.Cmp{unchanged}, []clientv3.Op{clientv3.OpDelete(key)}, nil))
 			continue
 		}
-		value, err := json.Marshal(stored{c.rec.Report, c.rec.Authenticated})
+		value, err := json.Marshal(stored{c.rec.Report, c.rec.Authenticated, c.rec.Host})
 		if err != nil { // one record that cannot be written must not keep the others from it
 			e.log.Error("cannot write report to etcd", "agent", c.name, "error", err)
 			continue

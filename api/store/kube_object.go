@@ -69,7 +69,7 @@ func agentCodecs() runtime.NegotiatedSerializer {
 func object(rec *wire.Record, namespace, version string) (*Agent, error) {
 	r := rec.Report
 	r.Uptime = min(r.Uptime, math.MaxInt64) // the API has no larger numbers
-	spec, err := json.Marshal(stored{r, rec.Authenticated})
+	spec, err := json.Marshal(stored{Report: r, Authenticated: rec.Authenticated})
 	if err != nil {
 		return nil, err
 	}

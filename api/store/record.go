@@ -13,13 +13,14 @@ import (
 // stored is a record as it stands in the file.
 type stored struct {
 	wire.Report
-	Authenticated bool `json:"authenticated,omitempty"`
+	Authenticated bool      `json:"authenticated,omitempty"`
+	Host          wire.Host `json:"host,omitzero"`
 }
 
 // record returns what was stored under a name. Its writer may have kept URLs in full.
 func (s *stored) record(name string) *wire.Record {
 	s.Redact()
-	return &wire.Record{Name: name, Report: s.Report, Authenticated: s.Authenticated}
+	return &wire.Record{Name: name, Report: s.Report, Authenticated: s.Authenticated, Host: s.Host}
 }
 
 const (
@@ -45,7 +46,7 @@ func checksum(name string, body []byte) uint32 {
 
 // encodeRecord returns a record as it goes into the file.
 func encodeRecord(rec *wire.Record) ([]byte, error) {
-	body, err := json.Marshal(stored{rec.Report, rec.Authenticated})
+	body, err := json.Marshal(stored{rec.Report, rec.Authenticated, rec.Host})
 	if err != nil {
 		return nil, err
 	}

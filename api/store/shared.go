@@ -138,7 +138,8 @@ func supersedes(stored, mine *wire.Record) bool {
 // isSameReport goes by the agent's clock: a report without a date is never the same.
 func isSameReport(stored, mine *wire.Record) bool {
 	return !mine.HostDate.IsZero() && stored.HostDate.Equal(mine.HostDate) && stored.Uptime == mine.Uptime &&
-		stored.ReportInterval == mine.ReportInterval && stored.Authenticated == mine.Authenticated
+		stored.ReportInterval == mine.ReportInterval && stored.Authenticated == mine.Authenticated &&
+		stored.Host.Departure == mine.Host.Departure
 }
 
 // merge takes rec in unless what is there came later.

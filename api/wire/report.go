@@ -43,6 +43,8 @@ type Record struct {
 	Report
 	// Authenticated says that the report was signed with a key we hold.
 	Authenticated bool
+	// Host is the zero value in Kubernetes.
+	Host Host
 }
 
 const (

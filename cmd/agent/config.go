@@ -47,6 +47,8 @@ type Config struct {
 	ThroughputLimit uint32
 	// Retain is how long a dead agent is probed.
 	Retain time.Duration
+	// KeepsAgents probes it until it is retired instead.
+	KeepsAgents bool
 	// Join lists the seeds of the gossip.
 	Join []string
 	// ServerEndpoint is the host:port of the server for as long as gossip shows none.

@@ -133,6 +133,7 @@ func (a *Agent) openGossip(self mesh.Agent, known func(netip.Addr) bool) (err er
 		Authorities: a.identity.known(),
 		Clock:       a.identity.now,
 		Retain:      a.cfg.Retain,
+		KeepsAgents: a.cfg.KeepsAgents,
 		Listener:    cli.GuardGossip(known),
 		Known:       known,
 		Isolated:    a.cfg.Attachment != nil,

@@ -16,6 +16,7 @@ var examples = map[string][]string{
 	"history":  {"--since 24h"},
 	"matrix":   {"--at 15m", "-o json"},
 	"pairs":    {"--state failing", "--node node3 -o csv"},
+	"retire":   {"db-3"},
 	"watch":    {"--every 5s"},
 }
 

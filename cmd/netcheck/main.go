@@ -87,6 +87,7 @@ func rootAt(program string, getenv func(string) string, now func() time.Time) (r
 	asks := []*cobra.Command{
 		newMatrix(s, o), newPairs(s, o), newFindings(s, o), newExplain(s, o),
 		newWatch(s, o), newHistory(s, o), newCheck(s, o), newBundle(s, o), newBench(s, o), newMCP(s, o),
+		newRetire(s, o),
 	}
 	for _, c := range asks {
 		addExamples(c)

@@ -449,7 +449,7 @@ func TestErrorsAreOneClearLine(t *testing.T) {
 		"watch --every 1ms":              "--every 1ms: want at least 100ms",
 		"frobnicate": `unknown command "frobnicate" for "netcheck": want one of bench, bundle, ` +
 			`check, clusters, completion, explain, findings, help, history, matrix, mcp, pairs, ` +
-			"reach, test, version, watch\n",
+			"reach, retire, test, version, watch\n",
 		"pairz": `unknown command "pairz" for "netcheck": want one of bench, ` +
 			`bundle, check, `,
 		"pairs --server http://u:p@127.1:1": "http://u:xxxxx@127.1:1: ",

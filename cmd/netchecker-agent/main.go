@@ -78,7 +78,9 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 			"of healthy ones only at detail=full")
 	fs.UintVar(&f.throughputLimit, "throughput-limit", 0, "maximum sending rate "+
 		"for netcheck bench in `Mbit/s`; 0 disables throughput tests")
-	fs.DurationVar(&c.Retain, "retain", c.Retain, "how long a dead agent is still probed, a `duration` such as 24h")
+	fs.DurationVar(&c.Retain, "retain", c.Retain,
+		"how long a dead agent is still probed, a `duration` such as 24h; "+
+			"on a plain host by default until it is retired")
 	fs.StringVar(&f.auth, "auth", "", "`kubernetes, secret or none`; "+
 		"default secret with -secret-file, else kubernetes where -token-file exists, else none")
 	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the secret shared by servers and agents")
@@ -144,6 +146,7 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	defer stop()
 	if cli.IsPlainHost(getenv) { // nothing else records that this host should run an agent
 		cfg.StaysExpected = func() bool { return interrupted.Err() == nil }
+		cfg.KeepsAgents = !cli.IsGiven(fs, "retain")
 	}
 	return agent.Run(ctx, cfg)
 }

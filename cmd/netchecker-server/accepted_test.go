@@ -23,6 +23,7 @@ func TestServer_StartsWithABadListOnlyIfItIsOptional(t *testing.T) {
 	}
 	write("link_slo")
 	args := []string{"-endpoint=127.0.0.1:1", "-gossip-port=0", "-advertise=127.0.0.1", "-accepted-findings-file", file}
+	args = append(args, "-data-dir", t.TempDir())
 	err := run(t.Context(), flag.NewFlagSet("", flag.ContinueOnError), args, func(string) string { return "" })
 	if _, isUsage := errors.AsType[*cli.UsageError](err); !isUsage || !strings.Contains(err.Error(), "link_slo") {
 		t.Errorf("%v, want a usage error that names the kind", err)
@@ -30,7 +31,7 @@ func TestServer_StartsWithABadListOnlyIfItIsOptional(t *testing.T) {
 
 	t.Setenv("NETCHECKER_ACCEPTED_FINDINGS_FILE", file)
 	t.Setenv("NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL", "true")
-	p := startProgram(t, "")
+	p := startProgram(t, t.TempDir())
 	p.awaitText("/metrics", "last_reload_successful 0\n")
 	write("link_slow")
 	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {

@@ -116,7 +116,8 @@ func registerStore(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.Var((*cli.Seconds)(&c.HistoryAge), "history-age",
 		"maximum age of the history, in `seconds` or as a duration")
 	fs.Var((*cli.Seconds)(&c.ReportTTL), "report-ttl",
-		"how long to keep the report of an agent that is no longer expected, in `seconds` or as a duration")
+		"how long to keep the report of an agent that is no longer expected, in `seconds` or as a duration; "+
+			"if set outside Kubernetes, dead hosts expire too")
 	fs.BoolVar(&c.ReportObjects, "kubeproxyinit", false,
 		"keep reports as objects agents.network-checker.ext of Kubernetes, in the server's namespace")
 	fs.StringVar(&f.etcdEndpoints, "etcd-endpoints", "",
@@ -171,6 +172,7 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 	if err := f.fill(&cfg, getenv); err != nil {
 		return &cli.UsageError{Err: err}
 	}
+	cfg.ExpiresHosts = cli.IsGiven(fs, "report-ttl")
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
 	cfg.IsPlainHost = cli.IsPlainHost(getenv)
 	cli.LimitMemory(cfg.Log)

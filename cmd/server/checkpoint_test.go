@@ -35,7 +35,7 @@ type running struct {
 
 func startServer(t *testing.T, cfg Config, pod string) *running {
 	r, listening, ended := &running{t: t}, make(chan net.Addr), make(chan struct{})
-	cfg.Endpoint, cfg.GossipPort, cfg.Node, cfg.Pod = "127.0.0.1:0", 0, "node1", pod
+	cfg.Endpoint, cfg.Node, cfg.Pod = "127.0.0.1:0", "node1", pod
 	cfg.Log, cfg.Listening = slog.New(slog.NewTextHandler(&r.log, nil)), func(a net.Addr) { listening <- a }
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {

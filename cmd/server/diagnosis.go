@@ -104,7 +104,7 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 		BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
 		ToleratedZones: d.s.cfg.ToleratedZones, DisabledChecks: d.s.cfg.DisabledChecks,
 		Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began),
-		ServerReady: d.s.readiness.since(), API: d.s.apiAccess()}))
+		ServerReady: d.s.readiness.since(), API: d.s.apiAccess(), Retired: d.s.hosts.retiredNodes()}))
 	d.accepted.publish(tracker.Acceptance(), view)
 	endRound()
 	d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())

@@ -55,7 +55,8 @@ func (s *Server) startGossip() (err error) {
 	s.gossip, err = gossip.Start(gossip.Config{Self: self, Bind: bind, SparePort: s.cfg.SpareGossipPort,
 		Seeds: s.cfg.Join, KeyFile: s.cfg.GossipKeyFile, Keys: cli.GossipKeys(secret), Log: s.log,
 		Identity:    &mesh.Identity{Private: s.identity.private, Certificate: s.identity.certificate(time.Now())},
-		Authorities: s.identity.authorities(), Listener: cli.GuardGossip(known), Known: known})
+		Authorities: s.identity.authorities(), Listener: cli.GuardGossip(known), Known: known,
+		KeepsAgents: s.cfg.keepsHosts()})
 	return err
 }
 
@@ -73,7 +74,7 @@ func (s *Server) followRoster(ctx context.Context) error {
 	var expected lifecycle.Expected
 	for {
 		began := time.Now()
-		roster := expected.Roster(s.gossip.Roster(), s.kube.nodes.current())
+		roster := expected.Roster(s.hosts.withoutRetired(s.gossip.Roster()), s.kube.nodes.current())
 		s.peers.List(roster.Addrs())
 		s.matrix.SetRoster(roster, time.Now())
 		select {
@@ -86,6 +87,7 @@ func (s *Server) followRoster(ctx context.Context) error {
 			return nil
 		case <-s.gossip.Changed():
 		case <-s.kube.nodes.moved:
+		case <-s.hosts.changed:
 		}
 	}
 }

@@ -120,6 +120,9 @@ type Config struct {
 	ListedPodsOnly, ReportsOnly bool
 	// ReportTTL is how long an agent nobody expects is remembered after its last report.
 	ReportTTL time.Duration
+	// ExpiresHosts forgets a dead host after ReportTTL, or after a day if gossip knows it and that is longer. Otherwise
+	// a server without Kubernetes expects it until it is retired.
+	ExpiresHosts bool
 	// Services are handed to the agents to probe.
 	Services []service.Target
 	// Outside are names of service.Outside for what the agents probe besides: what nodes need from others.
@@ -186,6 +189,7 @@ type Server struct {
 	// identity is what the server proves in gossip.
 	identity *identity
 	told     atomic.Pointer[toldRoster]
+	hosts    hosts
 
 	accepted  *acceptedList
 	diagnosis diagnosis
@@ -214,6 +218,7 @@ func newServer(cfg Config) (*Server, error) {
 	s.publishReloadNote()
 	s.matrix.KeepPathTotals(metrics.CountedNodes(cfg.PairMetricsNodes))
 	s.diagnosis.s = s
+	s.hosts.changed = make(chan struct{}, 1)
 	s.door = guard.ForPeers(&s.peers)
 	s.door.SetLimits(cfg.IdleTimeout, int(cfg.MaxHeaderSize))
 	s.coverage.Store(&coverage.Report{State: coverage.Pending, Gaps: []coverage.Gap{}})
@@ -285,6 +290,7 @@ func Run(ctx context.Context, cfg Config) error {
 
 func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listener) error {
 	s.diagnosis.reset(face)
+	s.restoreHosts(ctx, face)
 	if s.keeper != nil {
 		s.keeper.Start(ctx) // requests wait meanwhile, so that no answer lacks the restored findings
 	}
@@ -310,6 +316,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	})
 	g.Go(func() error { return s.followRoster(ctx) })
 	g.Go(func() error { return s.followReporters(ctx) })
+	g.Go(func() error { return s.followHosts(ctx, face) })
 	g.Go(func() error { return s.kube.follow(ctx, s, face) })
 	g.Go(func() error { return s.followChecks(ctx, face) })
 	g.Go(func() error { return s.sweep(ctx, face) })
@@ -345,7 +352,9 @@ func (s *Server) sweep(ctx context.Context, face *api.Server) error {
 		if err := face.Sweep(ctx); err != nil {
 			s.log.Debug("sweep", "error", err)
 		}
-		s.matrix.Forget(time.Now().Add(-s.cfg.ReportTTL))
+		if s.gossip != nil || !s.cfg.keepsHosts() { // without a roster, its row is all that shows a dead host
+			s.matrix.Forget(time.Now().Add(-s.cfg.ReportTTL))
+		}
 	})
 }
 
@@ -405,6 +414,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		ToleratedLoss:   s.cfg.ToleratedLoss,
 		ToleratedZones:  s.cfg.ToleratedZones,
 		ReportTTL:       s.cfg.ReportTTL,
+		KeepsHosts:      s.cfg.keepsHosts(),
 		Version:         s.cfg.Version,
 		NetworkName:     s.cfg.NetworkName,
 		AlertLinks:      s.cfg.Notify.Links,

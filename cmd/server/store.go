@@ -16,6 +16,9 @@ func (s *Server) openStore() (api.Store, func(), error) {
 	switch {
 	case len(s.cfg.Etcd.Endpoints) > 0:
 		s.cfg.Etcd.TTL = s.cfg.ReportTTL
+		if s.cfg.keepsHosts() {
+			s.cfg.Etcd.TTL = hostsLease
+		}
 		e, err := store.OpenEtcd(s.cfg.Etcd, s.log)
 		if err != nil {
 			return nil, nil, err

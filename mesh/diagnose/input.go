@@ -15,6 +15,8 @@ type Input struct {
 	View *mesh.View
 	// Nodes is what Kubernetes says of the nodes it knows; nil without Kubernetes.
 	Nodes map[string]NodeFacts
+	// Retired are the hosts that a server without Kubernetes no longer expects.
+	Retired map[string]bool
 	// Workloads are what Kubernetes says of the pods that the network depends on; nil where it is not asked.
 	Workloads []mesh.Workload
 	// Names go into the commands of remedies.
@@ -113,11 +115,11 @@ func (in *Input) overduePods(standings *standing.Round) []mesh.UnstartedPod {
 }
 
 func (in *Input) standingInput() standing.Input {
-	nodes := in.Nodes
+	nodes, retired := in.Nodes, in.Retired
 	facts := func(node string) standing.Facts {
 		f, isListed := nodes[node]
 		return standing.Facts{
-			IsListed: isListed, IsGone: f.Gone, IsNotReady: f.NotReady,
+			IsListed: isListed, IsGone: f.Gone || retired[node], IsNotReady: f.NotReady,
 			Machine: f.Machine, BootID: f.BootID,
 			Pool: f.Pool, Created: f.Created, IsMarked: f.Leaving,
 		}

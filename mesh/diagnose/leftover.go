@@ -106,7 +106,7 @@ func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding 
 		return account.Unnamed
 	}
 	t.leftovers.list = t.leftovers.account.Round(account.Input{
-		View: in.View, Now: in.Now, Standings: standings, Tolerance: in.tolerance(),
+		View: in.View, Now: in.Now, Standings: standings, Retired: in.Retired, Tolerance: in.tolerance(),
 		Acceptance: t.accepted.Acceptance(), Entries: t.accepted.Matched(),
 		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), Naming: naming,
 	})

@@ -64,6 +64,8 @@ type Config struct {
 	Clock func() time.Time
 	// Retain and LeftRetain are as in mesh.Registry; 0 means the defaults.
 	Retain, LeftRetain time.Duration
+	// KeepsAgents is as in mesh.Registry.
+	KeepsAgents bool
 	// Listener, when set, puts a guard on the TCP listener: connections without end must not use up the
 	// process's files.
 	Listener func(net.Listener) net.Listener

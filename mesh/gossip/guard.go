@@ -66,6 +66,7 @@ func newGuard(g *Gossip) *guard {
 		ended:       map[string]time.Time{},
 	}
 	d.reg.BoundStrangers = len(d.authorities) > 0
+	d.reg.KeepsAgents = g.cfg.KeepsAgents
 	return d
 }
 

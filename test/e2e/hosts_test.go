@@ -102,7 +102,7 @@ func (h *hosts) netcheck(args ...string) (status int, out string) {
 func (h *hosts) await(command, want string) {
 	h.t.Helper()
 	for began := time.Now(); ; time.Sleep(300 * time.Millisecond) {
-		if _, out := h.netcheck(command); strings.Contains(out, want) {
+		if _, out := h.netcheck(strings.Fields(command)...); strings.Contains(out, want) {
 			h.t.Logf("after %.1f s: %s", time.Since(began).Seconds(), want)
 			return
 		} else if time.Since(began) > patience {
@@ -158,6 +158,30 @@ func TestPlainHosts_ReportStoppedAgents(t *testing.T) {
 	}
 	h.await("matrix", "3 reporting, 1 left")
 	h.await("check", "ok: 6 paths between 3 nodes; 6 more are unknown")
+}
+
+func TestPlainHosts_ExpectADeadHostUntilItIsRetired(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, 4)
+	server := h.start(1, "server")
+	agents := []*lab.Process{1: h.agent(1), h.agent(2), h.agent(3), h.agent(4)}
+	h.await("check", "ok: 12 paths between 4 nodes")
+	if status, out := h.netcheck("retire", "node4"); status != 1 || !strings.Contains(out, "still reports") {
+		t.Errorf("retiring a live host: status %d: %s", status, out)
+	}
+
+	server.Kill()
+	agents[4].Kill()
+	server = h.start(1, "server")
+	h.await("findings", "netcheck retire node4")
+	h.await("retire node4", "node4 is retired")
+	h.await("check", "ok: 6 paths between 3 nodes")
+
+	server.Kill()
+	h.start(1, "server")
+	h.await("check", "ok: 6 paths between 3 nodes")
+	h.agent(4)
+	h.await("check", "ok: 12 paths between 4 nodes")
 }
 
 // TestPlainHosts_AgentStartsFirst also has no default routes, and swaps the gossip ports as a reboot may.

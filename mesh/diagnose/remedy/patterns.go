@@ -10,6 +10,7 @@ var patternRemedies = []*Remedy{
 			"Ready after a minute means that it runs, and that a filter, a route or the CNI cuts it off."),
 		CheckPing,
 		advise(Anywhere, "Open the machine's console, and check its power, its link and its routes."),
+		retireHost,
 	}},
 	{Kinds: ofKinds(causes.NodeUnreachable), Steps: []Step{CheckUplink, CheckArrival}},
 	{Kinds: ofKinds(causes.NodeRoutingBroken, causes.RoutingBroken, causes.ForwardingBroken),

@@ -23,6 +23,11 @@ var (
 		Action: causes.Fix, Only: OnPlainHosts, Text: "Restart the agent.",
 		Command: "systemctl restart netchecker-agent",
 	}
+	// retireHost has no Command, which would pass for a repair.
+	retireHost = Step{
+		Action: causes.Fix, Where: Anywhere, Only: OnPlainHosts,
+		Text: "If the host is gone for good, retire it: netcheck retire {node|HOST}.",
+	}
 	checkAgentLog = checkAt(Kubectl, "Read the agent's log.", "kubectl -n {namespace} logs --tail=20 {agentPod}",
 		"Errors about its connection to the server, its keys or its token.")
 	checkServerPods = checkAt(Kubectl, "List the server's pods.",
@@ -40,7 +45,7 @@ var (
 var agentRemedies = []*Remedy{
 	{
 		Causes: of(causes.ProcessDown, causes.ProcessHung),
-		Steps:  []Step{ShowAgents, ShowAgentUnit, restartAgentPod, restartAgentUnit},
+		Steps:  []Step{ShowAgents, ShowAgentUnit, restartAgentPod, restartAgentUnit, retireHost},
 	},
 	{Kinds: ofKinds(causes.AgentDown, causes.AgentUnhealthy), Steps: []Step{ShowAgents, ShowAgentUnit, CheckCPU}},
 	{Causes: of(causes.SelfDoubt), Steps: []Step{

@@ -39,6 +39,8 @@ type Input struct {
 	View      *mesh.View
 	Now       time.Time
 	Standings *standing.Round
+	// Retired are the hosts that an operator has removed. Their past failures are not awaited to return.
+	Retired   map[string]bool
 	Tolerance probe.Tolerance
 	// Acceptance is what the diagnosis would accept. It counts only within the limits of Entries.
 	Acceptance mesh.Acceptance
@@ -106,6 +108,11 @@ type Failure struct {
 
 // Agent returns the one that has made the observation, or should have.
 func (f *Failure) Agent() mesh.Key { return mesh.Key{Node: f.Node, Network: f.Network} }
+
+// isOnlyAbout reports whether a failure ends with the removal of some nodes.
+func (f *Failure) isOnlyAbout(nodes map[string]bool) bool {
+	return nodes[f.Node] || f.Sort == Paths && nodes[f.Target] && !f.HasOtherTargets
+}
 
 // Leftover is what has lasted of one topic.
 type Leftover struct {
@@ -226,7 +233,7 @@ func (a *Account) Round(in Input) []Leftover {
 		if !isFailing && e.isNewlyNamed() && in.Naming(&e.Latest) == Named { // its finding has outlasted it
 			e.Unnamed.Reset()
 		}
-		if e.Failing.IsEmpty() {
+		if e.Failing.IsEmpty() || !isFailing && e.Latest.isOnlyAbout(in.Retired) {
 			delete(a.episodes, s)
 		}
 	}
