@@ -128,7 +128,7 @@ func (v version) run(t *testing.T, env []string, program string, args ...string)
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-// listSource makes the test depend on the programs' source: go test repeats a cached result unless a file
+// listSource makes the test depend on the source: go test repeats a cached result unless a file
 // has changed in a directory that the test itself has listed.
 func listSource(source string) error {
 	var errs []error
