@@ -6,7 +6,6 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/mesh/diagnose"
 )
@@ -54,7 +53,7 @@ func (s *Server) authorize(next echo.HandlerFunc) echo.HandlerFunc {
 // readable returns findings as the client of a request may read them.
 func readable(c echo.Context, findings []diagnose.Finding) []diagnose.Finding {
 	if IsAnonymous(c.Request()) {
-		return verdict.Briefs(findings)
+		return diagnose.Briefs(findings)
 	}
 	return findings
 }

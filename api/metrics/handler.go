@@ -7,7 +7,6 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/metrics/series"
-	"netchecker/api/verdict"
 	"netchecker/mesh/diagnose"
 )
 
@@ -22,7 +21,7 @@ func Handler(source Source, version string, pairNodes int) http.Handler {
 		return series.Handler(source.NetworkName(), export, series.Runtime())
 	}
 	whole := with(source.Findings)
-	brief := with(func() []diagnose.Finding { return verdict.Briefs(source.Findings()) })
+	brief := with(func() []diagnose.Finding { return diagnose.Briefs(source.Findings()) })
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if api.IsAnonymous(r) {
 			brief.ServeHTTP(w, r)

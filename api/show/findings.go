@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"netchecker/api/verdict"
 	"netchecker/internal/parse"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
@@ -133,7 +132,7 @@ func (m *Matrix) briefFindings() []briefFinding {
 	list := []briefFinding{}
 	for _, f := range m.listedFindings() {
 		if f.Counts() || m.FindingIDs != nil {
-			list = append(list, briefFinding{f.ID, f.Key, f.Severity, f.Kind, verdict.Title(&f), f.Since, f.Explains})
+			list = append(list, briefFinding{f.ID, f.Key, f.Severity, f.Kind, f.Heading(), f.Since, f.Explains})
 		}
 	}
 	return list

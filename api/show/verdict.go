@@ -28,7 +28,7 @@ func (m *Matrix) textVerdict(w io.Writer) {
 	for i := range findings {
 		f := &findings[i]
 		hasSteps = hasSteps || len(f.Remedy) > 0
-		title, rest := verdict.Title(f), f.Detail+" "+f.Remediation
+		title, rest := f.Heading(), f.Detail+" "+f.Remediation
 		if m.IsFull && f.Title == "" {
 			title = f.Summary
 		}

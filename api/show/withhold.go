@@ -3,8 +3,8 @@ package show
 import (
 	"slices"
 
-	"netchecker/api/verdict"
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
 
@@ -12,7 +12,7 @@ import (
 // application checks, which name other pods, routes and resolvers.
 func (m *Matrix) Withhold() {
 	m.isWithheld = true
-	m.Findings = verdict.Briefs(m.Findings)
+	m.Findings = diagnose.Briefs(m.Findings)
 }
 
 // checksOf returns the results of an agent's application checks, as far as the client may read them.
@@ -31,7 +31,7 @@ func (m *Matrix) checksOf(a *mesh.AgentView) []probe.Service {
 func (h *History) Withhold() {
 	for i := range h.Findings {
 		f := &h.Findings[i]
-		f.Finding = verdict.Brief(&f.Finding)
+		f.Finding = f.Brief()
 		if f.OpenedAs == nil || f.OpenedAs.Title == "" || f.OpenedAs.Title == f.Title {
 			f.OpenedAs = nil
 			continue

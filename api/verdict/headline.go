@@ -13,15 +13,6 @@ import (
 	"netchecker/probe"
 )
 
-// Title returns the title of a finding. Those that early releases stored have only a summary, which begins with it.
-func Title(f *diagnose.Finding) string {
-	if f.Title != "" {
-		return f.Title
-	}
-	title, _, _ := strings.Cut(f.Summary, ". ")
-	return title
-}
-
 // Headline returns that of a verdict on this input which is a fault.
 func (in *Input) Headline(v Verdict) string {
 	switch f := worstFinding(in.Findings); {
@@ -43,7 +34,7 @@ func (in *Input) Headline(v Verdict) string {
 
 func headlineOf(f *diagnose.Finding) string {
 	if !f.LastObserved.IsZero() {
-		return fmt.Sprintf("%s (last observed at %s UTC)", Title(f), f.LastObserved.UTC().Format(time.TimeOnly))
+		return fmt.Sprintf("%s (last observed at %s UTC)", f.Heading(), f.LastObserved.UTC().Format(time.TimeOnly))
 	}
 	// The title has the probable cause. That the service is down for all its clients is observed.
 	isClusterDNS := f.Location.Scope == locate.ScopeCluster && slices.Equal(f.Services, []string{role.DNS})
@@ -51,7 +42,7 @@ func headlineOf(f *diagnose.Finding) string {
 	if isClusterDNS && isUnqualified && f.Cause == causes.DNSServerDown && f.Severity == causes.Critical {
 		return "DNS is down"
 	}
-	return Title(f)
+	return f.Heading()
 }
 
 // badPaths says how many paths are failing or degraded.

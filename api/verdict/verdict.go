@@ -109,7 +109,7 @@ func worstFinding(findings []diagnose.Finding) (worst *diagnose.Finding) {
 // fault describes the input that has set the state. A finding comes first, because it names the place and the cause.
 func (in *Input) fault(state probe.State) (Reason, string) {
 	if f := worstFinding(in.Findings); f != nil && in.accountsFor(f, state) {
-		return ByFinding, Title(f)
+		return ByFinding, f.Heading()
 	}
 	if in.PathState == state {
 		return ByPaths, fmt.Sprintf("%s failing, %d degraded, of %d",

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/api/verdict"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
@@ -149,7 +148,7 @@ func TestFindingText_SaysWhatNeedsThePassword(t *testing.T) {
 		Severity: causes.Critical, Title: "n does not forward", Detail: "Its sysctl is 0.", Cause: causes.IPForwardOff,
 		Claims: []causes.Claim{{Grade: causes.Concluded}},
 	}
-	got := findingText(new(verdict.Brief(&whole)), time.Time{}, complete)
+	got := findingText(new(whole.Brief()), time.Time{}, complete)
 	if !strings.Contains(got, "n does not forward (proven,") || !strings.Contains(got, "NETCHECKER_SERVER_USER") ||
 		strings.Contains(got, "sysctl") {
 		t.Errorf("want the title, its grade and how to give the password: %s", got)

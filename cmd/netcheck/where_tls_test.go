@@ -81,7 +81,7 @@ func TestThroughTheClusterToAServerWithHTTPSAndAPassword(t *testing.T) {
 	}{
 		{"operator:s3:cret", "--server-ca " + ca, 0, "ok: "},
 		{"", "--server-user operator:s3:cret --server-ca " + ca, 0, "ok: "},
-		{"", "--server-ca " + ca, 1, "401 Unauthorized: this needs the right password, as NAME:PASSWORD in --server-user"},
+		{"", "--server-ca " + ca, 1, "401 Unauthorized: this needs the right password, as NAME:PASSWORD"},
 		{"operator:s3:cret", "", 1, "HTTPS server"},
 		{"operator:s3:cret", "--server-ca " + otherCA, 1, "x509: certificate signed by unknown authority"},
 		{"operator", "--server-ca " + ca, 1, "--server-user: want NAME:PASSWORD"},

@@ -100,7 +100,8 @@ func TestRun_ShowsEvidenceOnlyWithThePassword(t *testing.T) {
 	} {
 		for _, wrong := range []string{"", password[1:]} {
 			status, body := r.askRemotely(http.MethodGet, path, wrong)
-			if status != http.StatusOK || !strings.Contains(body, "node2 is down") || strings.Contains(body, "PRIVATE") {
+			isBrief := strings.Contains(body, "node2 is down") && !strings.Contains(body, "PRIVATE")
+			if status != http.StatusOK || !isBrief {
 				t.Errorf("%s with the password %q: %d %s", path, wrong, status, body)
 			}
 		}

@@ -236,23 +236,13 @@ func Run(ctx context.Context, cfg Config) error {
 	if err := s.useKube(); err != nil {
 		return err
 	}
-	if s.trust, err = newTrust(&s.cfg); err != nil {
-		return err
-	}
-	if s.identity, err = newIdentity(&s.cfg); err != nil {
-		return err
-	}
-	if err := checkWeb(cfg.WebConfig, cfg.Log); err != nil {
-		return err
-	}
-	s.tls = hasTLS(cfg.WebConfig)
-	if err := s.openReceivers(); err != nil {
-		return err
-	}
 	if err := s.makeDataDir(); err != nil {
 		return err
 	}
-	if s.access, err = newAccess(&s.cfg, s.tls); err != nil {
+	if err := s.readCredentials(); err != nil {
+		return err
+	}
+	if err := s.openReceivers(); err != nil {
 		return err
 	}
 	kept, closeStore, err := s.openStore()
@@ -286,6 +276,22 @@ func Run(ctx context.Context, cfg Config) error {
 	s.log.Info("server started", "endpoint", listener.Addr().String(), "version", cfg.Version,
 		"data", cfg.DataDir, "gossip", s.gossip != nil)
 	return s.live(ctx, face, listener)
+}
+
+// readCredentials reads the keys of agents and gossip, the web configuration and the password.
+func (s *Server) readCredentials() (err error) {
+	if s.trust, err = newTrust(&s.cfg); err != nil {
+		return err
+	}
+	if s.identity, err = newIdentity(&s.cfg); err != nil {
+		return err
+	}
+	if err := checkWeb(s.cfg.WebConfig, s.log); err != nil {
+		return err
+	}
+	s.tls = hasTLS(s.cfg.WebConfig)
+	s.access, err = newAccess(&s.cfg, s.tls)
+	return err
 }
 
 func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listener) error {

@@ -71,7 +71,7 @@ type Finding struct {
 	Extent *accept.Extent `json:"extent,omitempty"`
 	// Accepted is the entry of the accepted findings that matches it; nil for none.
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
-	// IsBrief is set if the server has withheld the detail, the steps and the evidence from a client without its password.
+	// IsBrief is set if the server has withheld the detail, the steps and the evidence from an anonymous client.
 	IsBrief bool `json:"brief,omitempty"`
 }
 

@@ -133,7 +133,8 @@ func (v version) run(t *testing.T, env []string, program string, args ...string)
 func listSource(source string) error {
 	var errs []error
 	for _, dir := range []string{"api", "cmd", "internal", "mesh", "probe"} {
-		errs = append(errs, filepath.WalkDir(filepath.Join(source, dir), func(_ string, _ fs.DirEntry, err error) error {
+		root := filepath.Join(source, dir)
+		errs = append(errs, filepath.WalkDir(root, func(_ string, _ fs.DirEntry, err error) error {
 			return err
 		}))
 	}
