@@ -61,7 +61,7 @@ func TestPage_ShowsCoverageGaps(t *testing.T) {
 func TestPage_CountsOnlyMeasuredPathsAsOK(t *testing.T) {
 	s := serve(t, "-nodes", "3")
 	p := open(t, edited(t, s.url, `"ok":6,"degraded":0,"failing":0,"unknown":0`,
-		`"ok":2,"degraded":0,"failing":0,"unknown":4`), desk)
+		`"ok":2,"degraded":0,"failing":0,"unknown":4`, `"paths":{`, `"excused_paths":4,"paths":{`), desk)
 	p.says("#headline",
 		"26 of 30 paths between 3 nodes are ok; 4 are unknown because agents are excused or have left.")
 }
