@@ -51,7 +51,7 @@ func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
 			interval = r.Interval()
 		}
 		delete(byName, m.Name)
-		if r != nil && r.HasDeparted() {
+		if r != nil && r.HasDeparted() && !e.s.hasLaterRun(r) {
 			continue
 		}
 		if m.Life == mesh.Left && now.Sub(m.Since) > vanishedAfter {

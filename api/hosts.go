@@ -88,7 +88,7 @@ func (s *Server) UpdateHosts(ctx context.Context) (Hosts, error) {
 	hosts, isOccupied := Hosts{Retired: map[string]bool{}}, map[string]bool{}
 	var left []*wire.Record
 	for _, rec := range records {
-		if isRetired(rec, now) {
+		if isRetired(rec, now) && !s.hasLaterRun(rec) {
 			hosts.Retired[hostOf(rec)] = true
 			continue
 		}
@@ -115,6 +115,16 @@ func hostOf(rec *wire.Record) string { return cmp.Or(rec.NodeName, rec.Name) }
 func isRetired(rec *wire.Record, now time.Time) bool {
 	departure := rec.Host.Departure
 	return departure == wire.Retired || departure == wire.Left && now.Sub(rec.LastUpdated) > successorTime
+}
+
+// hasLaterRun reports whether gossip shows that a departed agent has started again. It may be unable to report.
+func (s *Server) hasLaterRun(rec *wire.Record) bool {
+	roster := s.cfg.Roster()
+	if roster == nil {
+		return false
+	}
+	m, isHeld := roster.Find(rec.Key())
+	return isHeld && m.Life != mesh.Left && m.Boot > rec.Host.Source.Boot
 }
 
 func hasLeft(view *mesh.View, rec *wire.Record) bool {
@@ -169,6 +179,9 @@ func (s *Server) markDeparted(ctx context.Context, records []*wire.Record, how w
 	for _, rec := range records {
 		marked := *rec
 		marked.LastUpdated, marked.Host.Departure = s.now(), how
+		if source, isListed := s.sourceOf(rec); isListed {
+			marked.Host.Source = source
+		}
 		writes.Go(func() error { return s.cfg.Store.Put(ctx, &marked) })
 	}
 	return writes.Wait()

@@ -118,6 +118,23 @@ func TestHosts_ForgetsAHostThatHasLeft(t *testing.T) {
 	}
 }
 
+func TestHosts_ExpectsALaterRunThatCannotReport(t *testing.T) {
+	f, member := serveHosts(t, nil), hostMember("db", mesh.Alive)
+	f.setRoster(&mesh.Roster{Agents: []mesh.Member{member}})
+	f.pass(time.Minute)
+	f.wantRetire("node=db", http.StatusOK, "db")
+	if got := f.updateHosts(); !got.Retired["db"] {
+		t.Errorf("while gossip takes the retired run for alive: %+v", got)
+	}
+	member.Boot++
+	f.setRoster(&mesh.Roster{Agents: []mesh.Member{member}})
+	f.pass(time.Hour)
+	if got := f.updateHosts(); got.Retired["db"] {
+		t.Errorf("with a later run: %+v", got)
+	}
+	f.wantOutdated(member.Name, true)
+}
+
 func TestHosts_KeepsOriginalAgentsUnlessReplacedOrExpired(t *testing.T) {
 	for _, keeps := range []bool{true, false} {
 		f := serve(t, func(c *api.Config) { c.KeepsHosts = keeps })
