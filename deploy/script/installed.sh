@@ -145,7 +145,10 @@ server_setting() {
         -ignore-gaps=*) read_gaps "$value" ;;
         -disable-checks=*) earlier DISABLE_CHECKS "$value" ;;
         -dns-namespace=*) earlier DNS_NAMESPACE "$value" ;;
-        -dns-selector=*) earlier DNS_SELECTOR "$value" ;;
+        -dns-selector=*) # comes with the platform's namespace if none was chosen
+            earlier DNS_SELECTOR "$value"
+            [[ ! ${EARLIER_PLATFORM:-}/${EARLIER_DNS_NAMESPACE:-} =~ ^(/kube-system|openshift/openshift-dns)$ ]] || forget DNS_NAMESPACE
+            ;;
         -external-url=http*) earlier EXTERNAL_URL "$value" ;;
         -alertmanager-urls=http*) earlier ALERTMANAGER_URLS "$value" ;;
         -otlp-endpoint=http*) earlier OTLP_ENDPOINT "$value" ;;

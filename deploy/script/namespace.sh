@@ -74,7 +74,7 @@ find_foreign() {
     FOREIGN=''
     kinds=$(kubectl api-resources --namespaced --verbs=list,delete -o name) || return 1
     kinds=$(printf '%s\n' "$kinds" pods services secrets configmaps persistentvolumeclaims {deployments,statefulsets}.apps |
-        sed -E '/^(events(\.events\.k8s\.io)?|endpoints|)$/d' | sort -u | paste -sd, -)
+        sed -E '/^(events(\.events\.k8s\.io)?|endpoints)?$/d' | sort -u | paste -sd, -)
     all=$(kubectl -n "$NS" get "$kinds" \
         -o 'jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.ownerReferences[*].kind}{"\n"}{end}') || return 1
     while read -r object owners; do

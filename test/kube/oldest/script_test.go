@@ -104,7 +104,9 @@ func TestScript_KeepsSettingsUntilTheyAreReset(t *testing.T) {
 	if !strings.Contains(out, "  DATA_VOLUME=pvc:history\n") || !strings.Contains(out, "  WEBHOOK_URL\n") {
 		t.Errorf("the reused settings are not listed:\n%s", out)
 	}
-	if all := out + strings.Join(first, "") + c.run(t, "sh", "-c", "cat $KUBE_DIR/*"); strings.Contains(all, "TOKEN") {
+	files, err := c.try(t, "sh", "-c", "cat $KUBE_DIR/*")
+	must(t, err)
+	if strings.Contains(out+strings.Join(first, "")+files, "TOKEN") {
 		t.Error("a token is in the output, an object or a file")
 	}
 
