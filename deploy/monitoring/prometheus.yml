@@ -12,10 +12,11 @@ rule_files:
 
 # Give both jobs the same detail: see docs/sizing.md#metrics.
 scrape_configs:
-  # With -web-config the server also wants, in this job, what of it applies:
+  # Without the server's password, an alert has only its finding's title. Add to this job:
+  #   basic_auth: {username: netchecker, password_file: password}
+  # With TLS in -web-config, also:
   #   scheme: https
   #   tls_config: {ca_file: ca.crt, server_name: netchecker-service}
-  #   basic_auth: {username: prometheus, password_file: password}
   - job_name: netchecker-server
     params: {detail: [pairs]}
     dns_sd_configs:

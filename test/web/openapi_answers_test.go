@@ -28,6 +28,7 @@ var elsewhere = map[string]string{
 	"POST /api/v1/agents/{name}/row 408":       "the same",
 	"POST /api/v1/agents/{name} 202":           "a disk that is full: api/store",
 	"POST /api/v1/agents/{name} 409":           "a signature of another session of the server: api",
+	"POST /api/v1/agents/{name}/row 409":       "the same",
 	"POST /api/v1/agents/{name}/row 403":       "a signature of the wrong secret, whose form is that of a report's",
 	"POST /api/v1/agents/{name}/row 429":       "an update that comes too soon: api",
 	"POST /api/v1/agents/{name}/enrol 200":     "needs tokens: api and test/kube",
@@ -80,6 +81,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 		d.ask(http.MethodGet, path, nil, 200)
 	}
 	d.askForAFinding()
+	d.askAnonymously()
 	d.pages()
 	d.events(func() { s.do("heal") })
 	d.ask(http.MethodGet, "/api/v1/findings?since=15m", nil, 200)
@@ -100,6 +102,19 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 			}
 		}
 	}
+}
+
+// askAnonymously asks as a proxy on the server's host does, without the password.
+func (d *described) askAnonymously() {
+	ask := func(method, path string, want int) {
+		d.askWith(method, "/api/v1/"+path, nil, want, "X-Forwarded-For", "198.51.100.9")
+	}
+	for _, path := range []string{"findings", "matrix?detail=full", "overview", "history", "services"} {
+		ask(http.MethodGet, path, 200)
+	}
+	ask(http.MethodGet, "explain?node=node3", 401)
+	ask(http.MethodPost, "throughput", 401)
+	ask(http.MethodPost, "retire?node=node3", 401)
 }
 
 // askForAFinding asks for the worst open finding in each way.
