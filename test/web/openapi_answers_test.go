@@ -35,7 +35,6 @@ var elsewhere = map[string]string{
 	"POST /api/v1/agents/{name}/enrol default": "404 is asked for",
 	"POST /api/v1/throughput 200":              "needs agents that measure: api and test/e2e",
 	"POST /api/v1/retire 200":                  "needs a dead host: api and test/e2e",
-	"POST /api/v1/retire 409":                  "needs an agent that reports: api",
 	"POST /api/v1/retire 500":                  "a disk that is full: api",
 	"POST /api/v1/retire 503":                  "a server that has just started: api",
 	"GET /api/v1/heartbeat 200":                "a stream without an end: api",
@@ -289,7 +288,7 @@ func (d *described) badlyAsked() {
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{"), 400)
 	d.ask(http.MethodPost, "/api/v1/throughput", nil, 400)
 	d.ask(http.MethodPost, "/api/v1/retire", nil, 400)
-	d.ask(http.MethodPost, "/api/v1/retire?node=nobody", nil, 404)
+	d.ask(http.MethodPost, "/api/v1/retire?node=nobody", nil, 409) // its pods are listed, as in Kubernetes
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1/row", []byte("NCR"), 400)
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1/row?roster=x", []byte("NCR"), 400)
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1/enrol", []byte("{}"), 404)
@@ -342,6 +341,7 @@ func (d *described) askSigned(t *testing.T) {
 	}
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{}"), 401)
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1/row", []byte("NCR"), 401)
+	d.ask(http.MethodPost, "/api/v1/retire?node=nobody", nil, 404)
 	d.askWith(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{}"), 403, "Netchecker-Signature",
 		"v1 1 1 "+strings.Repeat("0", 64))
 }
