@@ -90,7 +90,8 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.IntVar(&c.NodeConditionsMax, "node-conditions-max", c.NodeConditionsMax,
 		"`percent` of the nodes, but at least one, on which the condition may be False at once")
 	fs.IntVar(&c.PairMetricsNodes, "pair-metrics-nodes", c.PairMetricsNodes,
-		"export series for every path up to this many `nodes`; above it, only for paths that are not ok")
+		"up to this many `nodes`, export every path at detail=full, and every pair at detail=pairs, "+
+			"for which the limit is at least 100; above it, only paths that are not ok")
 	fs.UintVar(&f.profilePort, "pprof-port", 0, "`port` on 127.0.0.1 that serves Go's profiles; 0 for none")
 	fs.Var((*cli.Seconds)(&f.checkInterval), "check-interval",
 		"kept for old manifests: it has no effect")

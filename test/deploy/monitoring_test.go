@@ -56,8 +56,10 @@ networkPolicy: {create: true}
 notifications: {alertmanager: {urls: ["http://127.0.0.1:9093"]}}`
 	want := installed(t, valuesOf(t, "monitoring: {enabled: true}"+others))
 	got := installed(t, valuesOf(t, "monitoring: {create: true}"+others))
-	delete(want, "Secret netchecker/netchecker-keys") // it is random
-	delete(got, "Secret netchecker/netchecker-keys")
+	for _, random := range []string{"Secret netchecker/netchecker-keys", "Secret netchecker/netchecker-password"} {
+		delete(want, random)
+		delete(got, random)
+	}
 	same(t, want, got)
 }
 
