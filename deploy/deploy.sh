@@ -63,7 +63,8 @@
 # env: MON_LABELS - labels that it selects them by, NAME=VALUE, separated by commas
 # env: MON_ACCOUNT - the service account of Prometheus in MON_NS                   [prometheus-k8s]
 # env: MON_CA_SECRET - a Secret in MON_NS with ca.crt, to verify the server's certificate
-# env: MON_AUTH_SECRET - a Secret in MON_NS with username and password of a user in web.yml
+# env: MON_AUTH_SECRET - a Secret in MON_NS with the username and password that Prometheus sends;
+#      empty for a copy of the generated password
 # env: MON_WATCHDOG - if true, add an alert that always fires, for a dead man's switch [false]
 set -euo pipefail
 
@@ -253,7 +254,6 @@ check() {
     done
     [[ $WEB_CONFIG_TLS == false || -n $WEB_CONFIG_SECRET ]] || fail "WEB_CONFIG_TLS=true: want WEB_CONFIG_SECRET too, the Secret that has web.yml"
     [[ -z $MON_CA_SECRET || $WEB_CONFIG_TLS == true ]] || fail "MON_CA_SECRET=$MON_CA_SECRET: want WEB_CONFIG_TLS=true too, without which there is no HTTPS"
-    [[ -z $MON_AUTH_SECRET || -n $WEB_CONFIG_SECRET ]] || fail "MON_AUTH_SECRET=$MON_AUTH_SECRET: want WEB_CONFIG_SECRET too, without which there are no passwords"
     [[ -z $ALERTMANAGER_SECRET || -n $ALERTMANAGER_URLS ]] || fail "ALERTMANAGER_SECRET=$ALERTMANAGER_SECRET: want ALERTMANAGER_URLS too"
     [[ -z $OTLP_SECRET || -n $OTLP_ENDPOINT ]] || fail "OTLP_SECRET=$OTLP_SECRET: want OTLP_ENDPOINT too"
     [[ -n $WEBHOOK_URL || -z $WEBHOOK_SECRET ]] || fail "WEBHOOK_SECRET=$WEBHOOK_SECRET: want WEBHOOK_URL too"
@@ -496,8 +496,8 @@ web_values() {
         add MONITOR_WEB 'scheme: https'
         add MONITOR_WEB "tlsConfig: {serverName: netchecker-service$ca}"
     fi
-    [[ -z $MON_AUTH_SECRET ]] ||
-        add MONITOR_WEB "basicAuth: {username: {name: $MON_AUTH_SECRET, key: username}, password: {name: $MON_AUTH_SECRET, key: password}}"
+    SCRAPE_SECRET=${MON_AUTH_SECRET:-$PASSWORD_COPY}
+    add MONITOR_WEB "basicAuth: {username: {name: $SCRAPE_SECRET, key: username}, password: {name: $SCRAPE_SECRET, key: password}}"
 }
 
 # notify_values is the part of values that says who is told of findings and metrics.
@@ -669,6 +669,13 @@ look_at_web_config() {
 
 random_key() { head -c 32 /dev/urandom | base64 | tr -d '\n'; }
 
+# copy_password gives Prometheus the password, with which it gets the whole text of each alert.
+copy_password() {
+    [[ $SCRAPE_SECRET == "$PASSWORD_COPY" ]] || return 0
+    secret_key netchecker-password password
+    NS=$MON_NS secret "$PASSWORD_COPY" username=netchecker "password=$REPLY" | kubectl apply -f -
+}
+
 deploy() {
     local name
     [[ -z $REUSED ]] || printf '%s\n' "Reusing the settings of the existing installation (NAME= resets one):" "$REUSED"
@@ -684,6 +691,7 @@ deploy() {
         [[ $name == "$SKIPPED" ]] || kubectl apply -f "$KUBE_DIR/netchecker-$name.yml"
     done
     if [[ $OPERATOR == true ]]; then
+        copy_password
         kubectl apply -f "$KUBE_DIR/mon.yml"
     else
         echo "no Prometheus operator, or no namespace $MON_NS: $KUBE_DIR/mon.yml is written but not applied; for a Prometheus without the operator, see deploy/monitoring"

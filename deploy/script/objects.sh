@@ -1,6 +1,8 @@
 # Decides which objects belong to the installation in NS, and removes those that a run does not want.
 
 CRD=agents.network-checker.ext
+# PASSWORD_COPY is a Secret beside the monitors, which can name no other namespace.
+PASSWORD_COPY=netchecker-monitor-password
 
 # objects_in FILE...: prints "KIND NAMESPACE NAME" for each object of some manifests, with "-" for no namespace.
 objects_in() {
@@ -26,7 +28,7 @@ find_objects() {
 
 # survey finds the objects that have netchecker's label or a name that this run wants, and sorts them into OWNED and OTHERS.
 survey() {
-    local files=("${FILES[@]/#/$RENDERED/netchecker-}") file arguments=() known line
+    local files=("${FILES[@]/#/$RENDERED/netchecker-}") file arguments=() known line namespace
     files=("${files[@]/%/.yml}")
     [[ $OPERATOR == false ]] || files+=("$RENDERED/mon.yml")
     for file in "${files[@]}"; do arguments+=(-f "$file"); done
@@ -35,10 +37,13 @@ survey() {
     find_objects "${arguments[@]}"
     find_objects -n "$NS" -l "$PART_OF" serviceaccounts,secrets,services,deployments,daemonsets,cronjobs,networkpolicies.networking.k8s.io
     find_objects -A -l "$PART_OF" "configmaps,roles,rolebindings,clusterroles,clusterrolebindings,priorityclasses,crd$MONITOR_KINDS"
+    for namespace in ${MONITOR_KINDS:+$MON_NS $MON_NS_BEFORE}; do
+        find_objects -n "$namespace" -l "$PART_OF" secrets
+    done
     FOUND=$(sort -u <<<"$FOUND")
     # Users give the label to objects of their own too. The last line has those of release 2.4.0.
     known=$(objects_in "$HERE"/{base,monitoring}/*.yaml "$HERE/kustomize/openshift/rbac-scc.yaml" | cut -d' ' -f1,3
-        printf 'Secret netchecker-%s\n' keys password settings server-urls agent-urls
+        printf 'Secret netchecker-%s\n' keys password monitor-password settings server-urls agent-urls
         printf '%s\n' 'PriorityClass netchecker' {ClusterRole,ClusterRoleBinding}' netchecker-server-events')
     while IFS= read -r line; do
         [[ -z $line ]] || classify "$line" "$known"
@@ -61,7 +66,7 @@ owner_of() {
     case $1/$3 in
         */netchecker-prometheus) REPLY=$2 ;;
         *Binding/* | *Monitor/*) served_by "$@" ;;
-        PrometheusRule/* | ConfigMap/netchecker-dashboard-*) served_by ServiceMonitor "$2" netchecker-server ;;
+        PrometheusRule/* | ConfigMap/netchecker-dashboard-* | "Secret/$PASSWORD_COPY") served_by ServiceMonitor "$2" netchecker-server ;;
         *Role/* | PriorityClass/* | CustomResourceDefinition/*)
             served_by "$1Binding" "$2" "$3"
             [[ -n $REPLY ]] || served_by ClusterRoleBinding '' netchecker-server
@@ -130,7 +135,7 @@ keep() { OWNED=$(sed -E "/$1/d" <<<"$OWNED"); }
 remove_all() {
     [[ $OWNED != *' netchecker-server-conditions '* ]] || forget_conditions
     keep ' netchecker-server-conditions '
-    remove '^(Role|ClusterRole|PrometheusRule|ConfigMap|PriorityClass|CustomResourceDefinition) '
+    remove "^(Role|ClusterRole|PrometheusRule|ConfigMap|PriorityClass|CustomResourceDefinition) | $PASSWORD_COPY "
     remove '^([^C]|CronJob|ClusterRoleBinding - netchecker-server-)'
     remove .
 }
@@ -170,6 +175,7 @@ prune() {
         case $kind/$name in
             Secret/netchecker-server-urls) [[ -z $SERVER_ENV_FROM ]] || continue ;;
             Secret/netchecker-agent-urls) [[ -z $AGENT_ENV_FROM ]] || continue ;;
+            "Secret/$PASSWORD_COPY") [[ $OPERATOR == true && "$namespace $name" != "$MON_NS $SCRAPE_SECRET" ]] || continue ;;
             Secret/* | /) continue ;;
             # Without new monitors the old ones stay. Those in other namespaces are the user's copies.
             *Monitor/* | PrometheusRule/* | ConfigMap/netchecker-dashboard-* | */netchecker-prometheus)

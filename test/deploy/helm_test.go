@@ -57,7 +57,6 @@ func TestHelmRefusesBadValues(t *testing.T) {
 		{[]string{"server.webConfig.secretName"}, values{"server": values{"webConfig": values{"tls": true}}}},
 		{[]string{"monitoring.caSecret"},
 			values{"server": values{"webConfig": values{"secretName": "web"}}, "monitoring": values{"caSecret": "ca"}}},
-		{[]string{"monitoring.authSecret"}, values{"monitoring": values{"authSecret": "reader"}}},
 		{[]string{"/notifications/alertmanager/urls/0"},
 			values{"notifications": values{"alertmanager": values{"urls": []any{"http://user:password@am"}}}}},
 		{[]string{"notifications.alertmanager.urls"},

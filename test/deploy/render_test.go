@@ -7,6 +7,7 @@ package deploy
 import (
 	"bufio"
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -133,9 +134,13 @@ type rendering struct {
 	secrets []string
 }
 
+// existingPassword is in each Secret that the cluster has.
+const existingPassword = "that of the first install"
+
 func (r rendering) lookup(_, kind, _, name string) values {
 	if !r.isOffline && (kind == "Service" || kind == "Secret" && slices.Contains(r.secrets, name)) {
-		return values{"kind": kind}
+		data := values{"password": base64.StdEncoding.EncodeToString([]byte(existingPassword))}
+		return values{"kind": kind, "data": data}
 	}
 	return nil
 }

@@ -76,7 +76,6 @@ func TestBadValues(t *testing.T) {
 		{"WEB_CONFIG_TLS=yes", "WEB_CONFIG_TLS=yes: want true or false"},
 		{"WEB_CONFIG_TLS=true", "WEB_CONFIG_TLS=true: want WEB_CONFIG_SECRET too"},
 		{"MON_CA_SECRET=ca", "MON_CA_SECRET=ca: want WEB_CONFIG_TLS=true too"},
-		{"MON_AUTH_SECRET=reader", "MON_AUTH_SECRET=reader: want WEB_CONFIG_SECRET too"},
 		{"ALERTMANAGER_URLS=am:9093", "ALERTMANAGER_URLS: want URLs such as"},
 		{"WEBHOOK_URL=https://example.org/it's", "WEBHOOK_URL: want a URL such as"},
 		{"MON_RULES=classic", "unset MON_RULES, and route on NetCheckerFindingOpen"},

@@ -7,15 +7,60 @@ import (
 	"strings"
 	"testing"
 
+	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 const (
 	passwordSecret = "netchecker-password"
 	passwordKey    = "Secret netchecker/" + passwordSecret
+	passwordCopy   = "netchecker-monitor-password"
 )
+
+// withoutPassword drops the random part of the copy for Prometheus.
+func withoutPassword(secret runtime.Object) runtime.Object {
+	delete(secret.(*corev1.Secret).Data, "password")
+	return secret
+}
+
+// withoutPasswordCopy removes from the script's monitor what Kustomize cannot have.
+func withoutPasswordCopy(scripted objects) {
+	for _, o := range scripted {
+		if monitor, isMonitor := o.(*monitoringv1.ServiceMonitor); isMonitor {
+			monitor.Spec.Endpoints[0].BasicAuth = nil
+		}
+	}
+}
+
+func TestPassword_ReachesPrometheusWhereItIsKnown(t *testing.T) {
+	t.Parallel()
+	const monitorKey, copyKey = "ServiceMonitor monitoring/netchecker-server", "Secret monitoring/" + passwordCopy
+	authOf := func(all objects) *monitoringv1.BasicAuth {
+		return all[monitorKey].(*monitoringv1.ServiceMonitor).Spec.Endpoints[0].BasicAuth
+	}
+	monitored := values{"monitoring": values{"enabled": true}}
+	all := rendering{values: monitored}.must(t)
+	copied := all[copyKey].(*corev1.Secret).Data["password"]
+	if !slices.Equal(copied, all[passwordKey].(*corev1.Secret).Data["password"]) ||
+		authOf(all).Password.Name != passwordCopy {
+		t.Errorf("the monitor has %+v, and the copy %q is not the password", authOf(all), copied)
+	}
+	all = rendering{values: monitored, secrets: []string{passwordSecret}}.must(t)
+	if copied := all[copyKey].(*corev1.Secret).Data["password"]; string(copied) != existingPassword {
+		t.Errorf("an upgrade copies %q", copied)
+	}
+	// The operator ignores a monitor whose Secret is missing.
+	if all = (rendering{values: monitored, isOffline: true}).must(t); authOf(all) != nil || all[copyKey] != nil {
+		t.Errorf("without a cluster, the monitor has %+v", authOf(all))
+	}
+	all = rendering{values: values{"monitoring": values{"enabled": true, "authSecret": "mine"}}}.must(t)
+	if authOf(all).Password.Name != "mine" || all[copyKey] != nil {
+		t.Errorf("with a Secret of the user, the monitor has %+v", authOf(all))
+	}
+}
 
 func TestPassword_IsGeneratedOnce(t *testing.T) {
 	t.Parallel()

@@ -320,7 +320,8 @@ monitoring:
   # A Secret in monitoring.namespace with ca.crt, with which Prometheus verifies the server's certificate;
   # empty for a certificate that it trusts anyway. [MON_CA_SECRET]
   caSecret: ""
-  # A Secret in monitoring.namespace with username and password of a user in web.yml. [MON_AUTH_SECRET]
+  # A Secret in monitoring.namespace with the username and password that Prometheus sends; empty for a copy of the
+  # generated password. Without a password, alerts have only the finding's title. [MON_AUTH_SECRET]
   authSecret: ""
   # Add the alert NetCheckerWatchdog, which always fires, for a dead man's switch. [MON_WATCHDOG]
   watchdog: false

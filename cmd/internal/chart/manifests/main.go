@@ -109,6 +109,8 @@ func yamlList[T ~string](key string, names []T) string {
 var (
 	// releaseLabel matches the labels that describe a Helm release.
 	releaseLabel = regexp.MustCompile(`(?m)^ +(helm\.sh/chart|app\.kubernetes\.io/(instance|managed-by|version)): .*\n`)
+	// passwordCopy names a Secret that Kustomize cannot fill. Without it, the operator would ignore the monitor.
+	passwordCopy = regexp.MustCompile(`(?m)^ +basicAuth: .*\n`)
 	blankLine    = regexp.MustCompile(`(?m)^ *\n`)
 	// quotedImage loses its quotes, so that a release and a user's sed find the image as it is.
 	quotedImage = regexp.MustCompile(`image: "(.*)"`)
@@ -120,6 +122,7 @@ func (o output) render() (string, error) {
 		return "", err
 	}
 	text := blankLine.ReplaceAllString(string(stream)+"\n", "")
+	text = passwordCopy.ReplaceAllString(text, "")
 	text = quotedImage.ReplaceAllString(releaseLabel.ReplaceAllString(text, ""), "image: $1")
 	var wanted []string
 	for document := range strings.SplitSeq(text, "---\n") {

@@ -14,6 +14,13 @@
 {{- if $isConfined }}{{ .Release.Namespace }}{{ else }}{{ $m.namespace }}{{ end }}
 {{- end }}
 
+{{- /* The Secret with Prometheus's user and password. Without a cluster, the generated password is not known. */}}
+{{- define "netchecker.scrapeSecret" -}}
+{{- if .Values.monitoring.authSecret }}{{ .Values.monitoring.authSecret }}
+{{- else if include "netchecker.isConnected" . }}netchecker-monitor-password{{ include "netchecker.suffix" . }}
+{{- end }}
+{{- end }}
+
 {{- /* The value of -alert-labels: what the rule NetCheckerFindingOpen gets, so that both alerts are one. */}}
 {{- define "netchecker.alertLabels" -}}
 {{- $labels := dict }}

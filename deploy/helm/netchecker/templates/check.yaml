@@ -19,9 +19,6 @@
 {{- if and .Values.monitoring.caSecret (not $web.tls) }}
 {{- fail "monitoring.caSecret: want server.webConfig.tls too, without which there is no HTTPS" }}
 {{- end }}
-{{- if and .Values.monitoring.authSecret (not $web.secretName) }}
-{{- fail "monitoring.authSecret: want server.webConfig.secretName too, without which there are no passwords" }}
-{{- end }}
 {{- if regexMatch "(^|,)severity=" (include "netchecker.alertLabels" .) }}
 {{- fail "monitoring: the alert of a finding has that finding's severity; want severity only in the labels of another rule" }}
 {{- end }}

@@ -70,7 +70,7 @@ spec:
         ca: {secret: {name: {{ . }}, key: ca.crt}}
         {{- end }}
       {{- end }}
-      {{- with .Values.monitoring.authSecret }}
+      {{- with include "netchecker.scrapeSecret" . }}
       basicAuth: {username: {name: {{ . }}, key: username}, password: {name: {{ . }}, key: password}}
       {{- end }}
   namespaceSelector:
