@@ -482,6 +482,8 @@ accepted_values() {
 # shellcheck disable=SC2034 # they are used by their names, in fill
 web_values() {
     WEB_ARGS='' WEB_SCHEME=HTTP SCRAPE_SCHEME='' MONITOR_WEB='' AGENT_WEB_ARGS='' AGENT_MOUNTS='' AGENT_VOLUMES=''
+    SCRAPE_SECRET=${MON_AUTH_SECRET:-$PASSWORD_COPY}
+    add MONITOR_WEB "basicAuth: {username: {name: $SCRAPE_SECRET, key: username}, password: {name: $SCRAPE_SECRET, key: password}}"
     [[ -n $WEB_CONFIG_SECRET ]] || return 0
     WEB_ARGS='- -web-config=/etc/netchecker/web/web.yml'
     add SERVER_MOUNTS '- {name: web, mountPath: /etc/netchecker/web, readOnly: true}'
@@ -496,8 +498,6 @@ web_values() {
         add MONITOR_WEB 'scheme: https'
         add MONITOR_WEB "tlsConfig: {serverName: netchecker-service$ca}"
     fi
-    SCRAPE_SECRET=${MON_AUTH_SECRET:-$PASSWORD_COPY}
-    add MONITOR_WEB "basicAuth: {username: {name: $SCRAPE_SECRET, key: username}, password: {name: $SCRAPE_SECRET, key: password}}"
 }
 
 # notify_values is the part of values that says who is told of findings and metrics.

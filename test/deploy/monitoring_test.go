@@ -56,7 +56,7 @@ networkPolicy: {create: true}
 notifications: {alertmanager: {urls: ["http://127.0.0.1:9093"]}}`
 	want := installed(t, valuesOf(t, "monitoring: {enabled: true}"+others))
 	got := installed(t, valuesOf(t, "monitoring: {create: true}"+others))
-	for _, random := range []string{"Secret netchecker/netchecker-keys", "Secret netchecker/netchecker-password"} {
+	for _, random := range []string{"Secret netchecker/netchecker-keys", passwordKey, copyKey} {
 		delete(want, random)
 		delete(got, random)
 	}

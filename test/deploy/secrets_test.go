@@ -18,6 +18,7 @@ const (
 	passwordSecret = "netchecker-password"
 	passwordKey    = "Secret netchecker/" + passwordSecret
 	passwordCopy   = "netchecker-monitor-password"
+	copyKey        = "Secret monitoring/" + passwordCopy
 )
 
 // withoutPassword drops the random part of the copy for Prometheus.
@@ -37,7 +38,7 @@ func withoutPasswordCopy(scripted objects) {
 
 func TestPassword_ReachesPrometheusWhereItIsKnown(t *testing.T) {
 	t.Parallel()
-	const monitorKey, copyKey = "ServiceMonitor monitoring/netchecker-server", "Secret monitoring/" + passwordCopy
+	const monitorKey = "ServiceMonitor monitoring/netchecker-server"
 	authOf := func(all objects) *monitoringv1.BasicAuth {
 		return all[monitorKey].(*monitoringv1.ServiceMonitor).Spec.Endpoints[0].BasicAuth
 	}

@@ -200,7 +200,12 @@ relabelings: [{targetLabel: cluster, replacement: berlin}]
 metricRelabelings: [{action: labeldrop, regex: pod}]
 `
 	server := all["ServiceMonitor monitoring/netchecker-server"].(*monitoringv1.ServiceMonitor)
-	wantYAML(t, server.Spec.Endpoints[0], settings+"port: http-metrics\nhonorLabels: true")
+	wantYAML(t, server.Spec.Endpoints[0], settings+`
+port: http-metrics
+honorLabels: true
+basicAuth:
+  username: {name: netchecker-monitor-password, key: username}
+  password: {name: netchecker-monitor-password, key: password}`)
 	agents := all["PodMonitor monitoring/netchecker-agent"].(*monitoringv1.PodMonitor)
 	wantYAML(t, agents.Spec.PodMetricsEndpoints[0], settings+"port: probe")
 }
