@@ -29,6 +29,7 @@ const token = "URLTOKEN"
 // startWithTokens runs a server and two agents whose targets and webhook have tokens. It returns the server's URL.
 func startWithTokens(t *testing.T, lo agent.Loopback, target, hook string, log *slog.Logger) string {
 	t.Helper()
+	dir := t.TempDir() // first, so that it is removed after the server has stopped
 	ctx, cancel := context.WithCancel(t.Context())
 	g, ctx := errgroup.WithContext(ctx)
 	t.Cleanup(func() {
@@ -39,7 +40,7 @@ func startWithTokens(t *testing.T, lo agent.Loopback, target, hook string, log *
 	})
 	listening := make(chan net.Addr, 1)
 	s := server.Default
-	s.Endpoint, s.Node, s.Pod, s.DataDir = lo.Addr(9).String()+":18081", "node1", "server", t.TempDir()
+	s.Endpoint, s.Node, s.Pod, s.DataDir = lo.Addr(9).String()+":18081", "node1", "server", dir
 	s.IPv4, s.GossipPort, s.BindAdvertised = lo.Addr(9), 18096, true
 	s.Secret, s.AllowUnsigned, s.Log = []byte(secret), true, log
 	s.Services, _ = service.Parse("shop=" + target + "/shop?token=" + token)
