@@ -482,8 +482,6 @@ accepted_values() {
 # shellcheck disable=SC2034 # they are used by their names, in fill
 web_values() {
     WEB_ARGS='' WEB_SCHEME=HTTP SCRAPE_SCHEME='' MONITOR_WEB='' AGENT_WEB_ARGS='' AGENT_MOUNTS='' AGENT_VOLUMES=''
-    SCRAPE_SECRET=${MON_AUTH_SECRET:-$PASSWORD_COPY}
-    add MONITOR_WEB "basicAuth: {username: {name: $SCRAPE_SECRET, key: username}, password: {name: $SCRAPE_SECRET, key: password}}"
     [[ -n $WEB_CONFIG_SECRET ]] || return 0
     WEB_ARGS='- -web-config=/etc/netchecker/web/web.yml'
     add SERVER_MOUNTS '- {name: web, mountPath: /etc/netchecker/web, readOnly: true}'
@@ -635,6 +633,15 @@ look_for_operator() {
     fi
 }
 
+# scrape_values names the monitor's Secret. The operator ignores a monitor whose Secret is missing, so a mon.yml that
+# the script does not apply gets no copy of the password.
+scrape_values() {
+    SCRAPE_SECRET=$MON_AUTH_SECRET
+    [[ $OPERATOR == false ]] || SCRAPE_SECRET=${MON_AUTH_SECRET:-$PASSWORD_COPY}
+    [[ -z $SCRAPE_SECRET ]] ||
+        add MONITOR_WEB "basicAuth: {username: {name: $SCRAPE_SECRET, key: username}, password: {name: $SCRAPE_SECRET, key: password}}"
+}
+
 # look_for_old_binding sets OLD_BINDING to true when the original's is there: cluster-admin for every
 # pod of the namespace that has no service account of its own.
 look_for_old_binding() {
@@ -767,6 +774,7 @@ main() {
     echo "$NODES"
     look_at_namespace
     look_for_operator
+    scrape_values
     look_for_old_binding
     look_at_web_config
     render_all

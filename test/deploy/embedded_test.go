@@ -44,6 +44,8 @@ func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
 						gotData[name] = random
 					}
 				}
+				dropPasswordCopy(want) // which is random too
+				dropPasswordCopy(got)
 				same(t, want, got)
 			})
 		}

@@ -186,9 +186,6 @@ func TestScriptAndHelmMakeTheSame(t *testing.T) {
 				if strings.HasSuffix(key, "-urls") {
 					scripted[key] = secret
 				}
-				if strings.HasSuffix(key, "/"+passwordCopy) {
-					scripted[key] = withoutPassword(secret)
-				}
 			}
 			merged := values{"monitoring": values{}}
 			maps.Copy(merged, in.values)
@@ -206,11 +203,7 @@ func TestScriptAndHelmMakeTheSame(t *testing.T) {
 			}
 			delete(charted, "Secret "+in.namespace+"/netchecker-keys")
 			delete(charted, "Secret "+in.namespace+"/"+passwordSecret)
-			for key, secret := range charted {
-				if strings.HasSuffix(key, "/"+passwordCopy) {
-					charted[key] = withoutPassword(secret)
-				}
-			}
+			dropPasswordCopy(charted) // the script makes it only where it finds the operator
 			same(t, scripted, charted)
 		})
 	}
@@ -221,7 +214,6 @@ func TestScriptAndKustomizeMakeTheSame(t *testing.T) {
 	maps.Copy(based, kustomized(t, root+"/monitoring"))
 	scripted := script(t, nil, nil).written(t)
 	delete(scripted, "Namespace /netchecker")
-	withoutPasswordCopy(scripted)
 	same(t, scripted, based)
 }
 

@@ -57,6 +57,8 @@ func TestHelmRefusesBadValues(t *testing.T) {
 		{[]string{"server.webConfig.secretName"}, values{"server": values{"webConfig": values{"tls": true}}}},
 		{[]string{"monitoring.caSecret"},
 			values{"server": values{"webConfig": values{"secretName": "web"}}, "monitoring": values{"caSecret": "ca"}}},
+		{[]string{"images.server.tag v2.4.0", "--reset-then-reuse-values"},
+			values{"images": values{"server": values{"tag": "v2.4.0"}}}},
 		{[]string{"/notifications/alertmanager/urls/0"},
 			values{"notifications": values{"alertmanager": values{"urls": []any{"http://user:password@am"}}}}},
 		{[]string{"notifications.alertmanager.urls"},

@@ -261,6 +261,7 @@ func TestScript_PrunesOnlyItsOwnObjects(t *testing.T) {
 		"PriorityClass||netchecker|scheduling.k8s.io/v1|netchecker|||",
 		"ServiceMonitor|monitoring|netchecker-server|" + monitoring + "|netchecker|netchecker||",
 		"PrometheusRule|monitoring|netchecker-watchdog|" + monitoring + "|netchecker|||",
+		"Secret|monitoring|" + passwordCopy + "|v1|netchecker|||",
 		"PrometheusRule|monitoring|my-rules|" + monitoring + "|netchecker|||",
 		"ServiceMonitor|copies|netchecker-server|" + monitoring + "|netchecker|netchecker||",
 		"RoleBinding|a|netchecker-server-pods|" + rbac + "|netchecker|ops||",

@@ -11,7 +11,6 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 const (
@@ -21,17 +20,38 @@ const (
 	copyKey        = "Secret monitoring/" + passwordCopy
 )
 
-// withoutPassword drops the random part of the copy for Prometheus.
-func withoutPassword(secret runtime.Object) runtime.Object {
-	delete(secret.(*corev1.Secret).Data, "password")
-	return secret
+func TestScript_CopiesThePasswordForPrometheus(t *testing.T) {
+	t.Parallel()
+	c := operator()
+	c["*'get secret netchecker-password -o jsonpath={.data.password}'"] = "printf c2VjcmV0"
+	applied := func(env ...string) objects { return parse(t, "stdin", []byte(script(t, c, env).stdin)) }
+	secret, _ := applied()[copyKey].(*corev1.Secret)
+	if secret == nil || string(secret.Data["password"]) != "secret" || string(secret.Data["username"]) != "netchecker" {
+		t.Errorf("the copy is %+v", secret)
+	}
+	written := script(t, c, nil).written(t)
+	monitor := written["ServiceMonitor monitoring/netchecker-server"].(*monitoringv1.ServiceMonitor)
+	if auth := monitor.Spec.Endpoints[0].BasicAuth; auth == nil || auth.Password.Name != passwordCopy {
+		t.Errorf("the monitor has %+v", auth)
+	}
+	if applied("MON_AUTH_SECRET=mine")[copyKey] != nil {
+		t.Error("the password is copied beside a Secret of the user")
+	}
 }
 
-// withoutPasswordCopy removes from the script's monitor what Kustomize cannot have.
-func withoutPasswordCopy(scripted objects) {
-	for _, o := range scripted {
-		if monitor, isMonitor := o.(*monitoringv1.ServiceMonitor); isMonitor {
-			monitor.Spec.Endpoints[0].BasicAuth = nil
+// dropPasswordCopy removes the Secret for Prometheus, and the monitor's reference to it.
+func dropPasswordCopy(all objects) {
+	for key, o := range all {
+		if strings.Contains(key, "/"+passwordCopy) {
+			delete(all, key)
+		}
+		monitor, isMonitor := o.(*monitoringv1.ServiceMonitor)
+		if !isMonitor {
+			continue
+		}
+		endpoint := &monitor.Spec.Endpoints[0]
+		if endpoint.BasicAuth != nil && strings.HasPrefix(endpoint.BasicAuth.Password.Name, passwordCopy) {
+			endpoint.BasicAuth = nil
 		}
 	}
 }

@@ -1,4 +1,10 @@
 {{- /* What the schema cannot say. */ -}}
+{{- range $program := list "server" "agent" }}
+{{- $tag := (index $.Values.images $program).tag | toString }}
+{{- if regexMatch "^v2\\.[0-4]\\.0(@|$)" $tag }}
+{{- fail (printf "images.%s.tag %s: this chart needs the images of %s; name them, and upgrade with --reset-then-reuse-values in place of --reuse-values" $program $tag $.Chart.AppVersion) }}
+{{- end }}
+{{- end }}
 {{- $data := .Values.store.data }}
 {{- if and $data.existingClaim $data.hostPath }}
 {{- fail "store.data: want existingClaim or hostPath, not both" }}
