@@ -16,6 +16,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/kube"
 	"netchecker/mesh/lifecycle"
@@ -33,6 +34,8 @@ type kubernetes struct {
 	// domain is the cluster's domain for DNS; "" where the container does not know it.
 	domain string
 	nodes  nodeLifecycle
+	// ignored are the gaps that the operator has declared intended.
+	ignored coverage.Ignored
 	// served says that agents have been told services; tell alone touches it.
 	served bool
 	// started is when the server began to follow Kubernetes.
@@ -49,7 +52,7 @@ type kubernetes struct {
 
 // useKube lets Kubernetes answer what the configuration leaves open.
 func (s *Server) useKube() error {
-	s.kube = &kubernetes{started: time.Now(),
+	s.kube = &kubernetes{started: time.Now(), ignored: s.cfg.IgnoredGaps,
 		nodes: nodeLifecycle{moved: make(chan struct{}, 1), tracker: lifecycle.NewTracker(s.cfg.NodeLimits)}}
 	if s.cfg.Kube == nil {
 		return nil
@@ -137,12 +140,21 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 		return k.list, nil
 	}
 	k.from, k.fromNodes, k.at = pods, nodes, now
-	k.list, k.due = expectedOf(pods, now)
+	k.list, k.due = expectedOf(k.withoutExcusedShortages(pods, nodes.Absences.Nodes), now)
 	k.list = slices.DeleteFunc(k.list, func(p api.ExpectedPod) bool {
 		phase := nodes.Absences.Nodes[p.Node].Phase
 		return phase == mesh.PhaseLeaving || phase == mesh.PhaseStopped
 	})
 	return k.list, nil
+}
+
+// withoutExcusedShortages drops the pods that wait for room on a node which is absent, or may lack that agent.
+func (k *kubernetes) withoutExcusedShortages(pods []kube.Pod, absent map[string]mesh.Absence) []kube.Pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(p kube.Pod) bool {
+		node := p.Shortage.Node
+		_, isAbsent := absent[node]
+		return node != "" && (isAbsent || k.ignored.HasAgent(mesh.Key{Node: node, Network: p.Network}))
+	})
 }
 
 // expectedOf lists the agents that exist at now, and says when the next of them is due or stuck; zero for none.

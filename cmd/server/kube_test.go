@@ -16,6 +16,7 @@ import (
 	"netchecker/api/store"
 	"netchecker/api/trust"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/kube"
 )
 
@@ -67,6 +68,25 @@ func TestExpectedOf_MarksPodsThatDoNotStartOrEnd(t *testing.T) {
 	}
 	if got := next.Sub(now); got != 40*time.Second {
 		t.Errorf("the next change is in %v", got)
+	}
+}
+
+func TestExpected_ExcusesAFullNodeOnlyIfItIsAbsentOrIgnored(t *testing.T) {
+	ignored, err := coverage.ParseIgnored([]string{"node:batch-*"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pods := []kube.Pod{{Name: "runs", Key: mesh.Key{Node: "batch-2"}}}
+	for _, node := range []string{"batch-1", "joining", "full"} {
+		pods = append(pods, kube.Pod{Name: node, Shortage: kube.Shortage{Node: node, Reason: "Insufficient cpu"}})
+	}
+	k := &kubernetes{ignored: ignored}
+	var got []string
+	for _, p := range k.withoutExcusedShortages(pods, map[string]mesh.Absence{"joining": {}}) {
+		got = append(got, p.Name)
+	}
+	if want := []string{"runs", "full"}; !slices.Equal(got, want) {
+		t.Errorf("expected are %v, want %v", got, want)
 	}
 }
 

@@ -108,8 +108,8 @@ type Config struct {
 	PasswordFile string
 	// IsPlainHost is set outside a pod.
 	IsPlainHost bool
-	// WebHosts are names under which browsers may open the page without a password, besides those of nodes. One that
-	// begins with a dot stands for all below it.
+	// WebHosts are names under which browsers may open the page without TLS or users in WebConfig, besides those of
+	// nodes. One that begins with a dot stands for all below it.
 	WebHosts []string
 	// IdleTimeout and MaxHeaderSize, in bytes, limit HTTP connections; 0 is the default.
 	IdleTimeout   time.Duration

@@ -71,6 +71,11 @@ func (r ignoreRule) matches(name string) bool {
 	return ok || r.pattern == "*"
 }
 
+// HasAgent reports whether the operator has declared that a node may lack its agent in a network.
+func (list Ignored) HasAgent(at mesh.Key) bool {
+	return list.has(Network, at.Network.String()) || list.has(Node, at.Network.String(), at.Node)
+}
+
 // has reports whether a rule for the kind matches one of the names.
 func (list Ignored) has(kind mesh.GapKind, names ...string) bool {
 	return slices.ContainsFunc(list, func(r ignoreRule) bool {
