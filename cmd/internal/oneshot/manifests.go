@@ -140,6 +140,8 @@ func (s *settings) render() (*manifests, error) {
 	}
 }
 
+const passwordSecret = "netchecker-password"
+
 // add adapts an object and files it.
 func (s *settings) add(m *manifests, o object) {
 	switch o := o.(type) {
@@ -162,6 +164,10 @@ func (s *settings) add(m *manifests, o object) {
 		}
 	case *corev1.ConfigMap:
 		if o.Name == kube.CheckpointName {
+			return
+		}
+	case *corev1.Secret:
+		if o.Name == passwordSecret { // the test reads through a port-forward, and an uninstall may have left one
 			return
 		}
 	case *rbacv1.ClusterRole:

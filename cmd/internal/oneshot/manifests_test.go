@@ -37,6 +37,10 @@ func TestRender_SharesNothingWithAnInstallation(t *testing.T) {
 	}
 	for _, o := range m.others {
 		switch o := o.(type) {
+		case *corev1.Secret:
+			if o.Name == passwordSecret {
+				t.Error("the test needs a Secret that an uninstall leaves behind")
+			}
 		case *rbacv1.RoleBinding:
 			if !roles["Role"+o.Namespace+o.RoleRef.Name] {
 				t.Errorf("RoleBinding %s refers to the foreign role %s", o.Name, o.RoleRef.Name)

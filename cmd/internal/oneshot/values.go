@@ -36,7 +36,7 @@ func ownValues(given chart.Values) (values chart.Values, ignored []string) {
 	values = chart.Values{}
 	chart.Merge(values, given)
 	paths := slices.Clone(lastingValues)
-	if creates, _ := chart.Lookup[bool](values, "priorityClass.create"); creates {
+	if creates, isSet := chart.Lookup[bool](values, "priorityClass.create"); creates || !isSet {
 		paths = append(paths, "priorityClass")
 	}
 	if kind, _ := chart.Lookup[string](values, "service.type"); kind == "LoadBalancer" {
