@@ -175,7 +175,7 @@ func TestRetire_RefusesWithAReason(t *testing.T) {
 	anonymous := serve(t, func(c *api.Config) { c.Authorizes = func(*http.Request) bool { return false } })
 	anonymous.wantRetire("node=db", http.StatusUnauthorized, "password")
 	cluster := serve(t, func(c *api.Config) { c.Expected = noPods{} })
-	cluster.wantRetire("node=db", http.StatusConflict, "kubectl delete node db")
+	cluster.wantRetire("node=db", http.StatusConflict, "if db is one of them, delete its Node")
 }
 
 type noPods struct{}

@@ -37,7 +37,8 @@ func (s *Server) postRetire(c echo.Context) error {
 	}
 	if s.podsProven {
 		return wire.Failf(http.StatusConflict,
-			"Kubernetes lists the expected nodes: to retire one, run kubectl delete node %s", node)
+			"this server's nodes are those of a Kubernetes cluster: if %s is one of them, delete its Node; "+
+				"if it is a plain host, name its server with --server", node)
 	}
 	if err := s.retire(context.WithoutCancel(c.Request().Context()), node); err != nil {
 		return err

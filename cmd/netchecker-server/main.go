@@ -53,8 +53,8 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"Prometheus's exporters, read again when it changes; its users replace -password-file, and apply to all routes")
 	fs.StringVar(&c.PasswordFile, "password-file", "", "`file` with the password that other hosts need for evidence "+
 		"and throughput tests, read again when it changes; default one that is generated in -data-dir")
-	fs.Func("web-hosts", "`names` under which browsers may open the page without a password, separated by commas; "+
-		"a leading dot allows all subdomains", func(text string) (err error) {
+	fs.Func("web-hosts", "further `names` under which browsers may open the page while -web-config has neither TLS "+
+		"nor users, separated by commas; a leading dot allows all subdomains", func(text string) (err error) {
 		c.WebHosts, err = webHosts(text)
 		return err
 	})

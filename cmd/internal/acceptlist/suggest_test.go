@@ -25,7 +25,7 @@ func TestSuggest_IsReadBackUnchanged(t *testing.T) {
 			"services": ["resolv.conf 10.0.0.1:53"], "location": {"scope": "cluster"},
 			"extent": {"probes": ["udp"], "endpoints": ["[fd00::53]:53"], "other_endpoints": true, "loss": 1,
 				"spread": 0.8}}`,
-		// A server of release 2.2.0 sends no extent, and would refuse the keys of limits.
+		// A finding that release 2.2.0 has stored has no extent.
 		"- kind: link_slow\n  reason": `{"kind": "link_slow", "severity": "info", "location": {"scope": "cluster"}}`,
 	} {
 		var f diagnose.Finding
