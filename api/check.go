@@ -19,6 +19,7 @@ import (
 	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/internal/parse"
+	"netchecker/mesh"
 	"netchecker/probe"
 )
 
@@ -74,7 +75,7 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	if doubt := s.doubt(a); doubt != nil {
 		return cannotKnow(c, doubt)
 	}
-	if v.State == probe.Unknown && (followsVerdict || s.isBlind(a, in)) {
+	if v.State == probe.Unknown && (followsVerdict || s.isBlind(a, view, in)) {
 		return cannotKnow(c, notYet(askAgain, "%s; look up /api/v1/matrix", v.Summary))
 	}
 	if starting := a.starting(); starting > 0 {
@@ -104,24 +105,32 @@ func faultMessage(v verdict.Verdict) string {
 	return failsBecause + v.Line() + "; look up /api/v1/matrix"
 }
 
-// isBlind reports whether current reports are no sign of a working network. Those of the original agents are, since
-// nothing relays them. Ours arrive despite a fault, so their paths and the diagnosis must show it.
-func (s *Server) isBlind(a *attendance, in verdict.Input) bool {
-	probing := 0
+// firstProbesTime is how long an agent may have run without any result.
+const firstProbesTime = 30 * time.Second
+
+// isBlind reports whether a fault could hide behind reports that are all current. Those that this server has received
+// directly suffice, as they did for the original, unless the agents have long had no results. Stored and relayed ones
+// also exist during a fault, so the paths must show that there is none.
+func (s *Server) isBlind(a *attendance, view *mesh.View, in verdict.Input) bool {
+	probing, settled, isSecondHand := 0, 0, false
 	for _, r := range a.records {
-		if r.Network != "" {
-			probing++
+		if r.Network == "" { // an original agent
+			continue
+		}
+		probing++
+		isSecondHand = isSecondHand || r.LastUpdated.Before(s.started) || failsPing(r)
+		if i, isKnown := view.Find(r.Key()); isKnown && a.at.Sub(view.Agent(i).Since) > firstProbesTime {
+			settled++
 		}
 	}
 	if probing < 2 { // there is no path
 		return false
 	}
 	if in.DiagnosisErr != nil || in.Paths[probe.OK] == 0 {
-		return true
+		return isSecondHand || settled >= 2
 	}
-	// Reports from before the start may be current for two intervals. A gap of the coverage is no sign of a fault.
-	in.Coverage = nil
-	return a.at.Sub(s.started) <= 2*commonInterval(a.records) && verdict.Judge(in).State == probe.Unknown
+	in.Coverage = nil // a gap is no sign of a fault
+	return isSecondHand && verdict.Judge(in).State == probe.Unknown
 }
 
 // wantsMatrix reads the parameter matrix, which is true without a value. The original server ignored all parameters, so

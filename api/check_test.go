@@ -109,6 +109,23 @@ func TestConnectivityCheck_PassesAnUnknownVerdictUnlessBlind(t *testing.T) {
 	f.wantAnswer(t, "connectivity_check", 500, "the diagnosis has completed no round since")
 }
 
+// Kubespray asks as soon as each node has two reports, and does not ask again.
+func TestConnectivityCheck_PassesANewMeshOnceAllHaveReported(t *testing.T) {
+	c := newCluster(t, 3)
+	f := serve(t, func(cfg *api.Config) { cfg.Expected = podsOf(c.agents) })
+	f.setRoster(c.registry.Roster())
+	f.pass(time.Second)
+	for _, a := range c.agents {
+		f.report(a, 1)
+	}
+	f.wantAnswer(t, "connectivity_check", 200, "All 6 pods")
+	f.post(rowPath(c.agents[0]), string(c.encode(c.row(c.agents[0], nil), true)))
+	f.wantAnswer(t, "connectivity_check", 200, "All 6 pods")
+
+	f.report(c.agents[5], 0) // through a relay
+	f.wantAnswer(t, "connectivity_check", 500, "25 of 30 paths are unknown")
+}
+
 func TestConnectivityCheck_NamesAFaultWithoutTheListOfPods(t *testing.T) {
 	f := healthy(t, 2, func(c *api.Config) { c.Expected = &pods{err: errors.New("no API server")} })
 	f.wantAnswer(t, "connectivity_check", 500, "no API server")

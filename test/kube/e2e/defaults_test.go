@@ -14,7 +14,7 @@ import (
 
 // TestDefaults_AreRightAndSafe installs without a single setting, with Helm and then with the script.
 func TestDefaults_AreRightAndSafe(t *testing.T) {
-	w := bringUp(t, cluster.Config{})
+	w := bringUp(t, cluster.Config{ProxyMode: "iptables"}) // the only mode with node ports on loopback
 	w.env = []string{"KUBE_DIR=" + w.kube}
 	w.kubectl(t, "create", "namespace", "tenant")
 	parts := []part{
