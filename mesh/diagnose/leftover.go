@@ -111,7 +111,9 @@ func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding 
 		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), Naming: naming,
 	})
 	t.hold(in)
-	r := &rules.Round{View: in.View, Now: in.Now, Names: in.Names, IsPlainHosts: in.isPlainHosts()}
+	r := &rules.Round{
+		View: in.View, Now: in.Now, Standings: standings, Names: in.Names, IsPlainHosts: in.isPlainHosts(),
+	}
 	candidates := t.leftoverCandidates(r, t.leftovers.list)
 	if c := leftover.OfAbsences(r); c != nil {
 		candidates = append(candidates, c)

@@ -29,6 +29,18 @@ func startProbingServices(t *testing.T, nodes int) *world {
 	return w.start()
 }
 
+func TestLeftover_IsCriticalForASilentNodeThatIsNotReady(t *testing.T) {
+	for isNotReady, want := range map[bool]causes.Severity{false: causes.Warning, true: causes.Critical} {
+		w := startProbingServices(t, 5)
+		w.lacksRules, w.facts = true, map[string]NodeFacts{"node3": {NotReady: isNotReady}}
+		w.inject(fault{silent: thirdNode})
+		open := w.follow(135 * time.Second)
+		if len(open) != 1 || open[0].Severity != want || strings.Contains(open[0].Detail, "NotReady") != isNotReady {
+			t.Errorf("NotReady is %t: found %q, want one that is %s", isNotReady, sentences("", open), want)
+		}
+	}
+}
+
 func TestLeftover_AlertsWithoutAnyRule(t *testing.T) {
 	for title, f := range map[string]fault{
 		"Probes from or to node3 fail":           overlayCut(2),

@@ -34,7 +34,8 @@ func ForVerdict(l *account.Leftover) mesh.Leftover {
 func Of(r *rules.Round, l *account.Leftover) *finding.Candidate {
 	c := candidate(causes.Unexplained, placeOf(l), l.Since)
 	c.Key = finding.NewKey(finding.Leftover, fmt.Sprint(l.Sort), l.Name)
-	if isCritical(l, r.View) {
+	dead := deadNodes(l, r)
+	if isCritical(l, r.View) || len(dead) > 0 {
 		c.Severity = causes.Critical
 	}
 	steps := remedy.ExplainNode
@@ -52,12 +53,28 @@ func Of(r *rules.Round, l *account.Leftover) *finding.Candidate {
 		c.Extent.Probes = []string{l.Name}
 	}
 	c.Message = func() message.Text {
-		return message.Text{
+		text := message.Text{
 			Title: title(l), Detail: detail(l) + " The diagnosis has no lasting finding for this.", Remedy: steps,
 			Context: r.Context(l.Failures[0].Node, false),
 		}
+		if len(dead) > 0 {
+			text.Title += ", and Kubernetes reports NotReady"
+			text.Detail = detail(l) + " Kubernetes reports " + causes.EnumerateNodes(dead) + " as NotReady."
+		}
+		return text
 	}
 	return c
+}
+
+// deadNodes returns the nodes without results that are also NotReady. No probe shows a node that was down
+// before its agents could start.
+func deadNodes(l *account.Leftover, r *rules.Round) []string {
+	if l.Sort != account.Agents {
+		return nil
+	}
+	return slices.DeleteFunc(sources(l), func(node string) bool {
+		return !r.Standings.OfNode(node).Has(standing.NotReady)
+	})
 }
 
 func candidate(kind causes.Kind, nodes []string, since time.Time) *finding.Candidate {
