@@ -85,7 +85,7 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	return answerCheck(c, http.StatusOK, CheckAnswer{Message: message})
 }
 
-// failure returns the answer of a check that fails. Missing reports keep the message of the original server.
+// failure returns the answer of a check that fails. For missing reports it begins with the original server's message.
 func (a *attendance) failure(v verdict.Verdict) (answer CheckAnswer, fails bool) {
 	isMissing := len(a.absent)+len(a.outdated) > 0
 	if isMissing || len(a.unreachable) > 0 {
@@ -94,7 +94,10 @@ func (a *attendance) failure(v verdict.Verdict) (answer CheckAnswer, fails bool)
 		answer.Outdated = append(slices.Clone(a.outdated), a.unreachable...)
 		slices.Sort(answer.Outdated)
 	}
-	if !isMissing && v.IsFault() {
+	switch {
+	case isMissing && v.Reason == verdict.ByFinding:
+		answer.Message += ". Open finding: " + v.Line()
+	case !isMissing && v.IsFault():
 		answer.Message = faultMessage(v)
 	}
 	return answer, answer.Message != ""

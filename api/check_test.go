@@ -126,6 +126,18 @@ func TestConnectivityCheck_PassesANewMeshOnceAllHaveReported(t *testing.T) {
 	f.wantAnswer(t, "connectivity_check", 500, "25 of 30 paths are unknown")
 }
 
+func TestConnectivityCheck_NamesTheFindingBesideMissingPods(t *testing.T) {
+	down := diagnose.Finding{ID: "f00d", Severity: causes.Critical, Title: "node2 is down", Detail: "Private."}
+	f := serve(t, func(c *api.Config) {
+		c.Expected = &pods{list: due("a", "b")}
+		c.Findings = func() []diagnose.Finding { return []diagnose.Finding{down} }
+	})
+	f.pass(time.Hour)
+	f.post("/api/v1/agents/a", oldReport("a", "n1", 60))
+	f.wantAnswer(t, "connectivity_check", 400,
+		`absent or outdated pods; look up the payload. Open finding: node2 is down","Absent":["b"],"Outdated":[]}`)
+}
+
 func TestConnectivityCheck_NamesAFaultWithoutTheListOfPods(t *testing.T) {
 	f := healthy(t, 2, func(c *api.Config) { c.Expected = &pods{err: errors.New("no API server")} })
 	f.wantAnswer(t, "connectivity_check", 500, "no API server")

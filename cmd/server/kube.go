@@ -141,11 +141,28 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	}
 	k.from, k.fromNodes, k.at = pods, nodes, now
 	k.list, k.due = expectedOf(k.withoutExcusedShortages(pods, nodes.Absences.Nodes), now)
+	markUnableToStart(k.list, pods, nodes)
 	k.list = slices.DeleteFunc(k.list, func(p api.ExpectedPod) bool {
 		phase := nodes.Absences.Nodes[p.Node].Phase
 		return phase == mesh.PhaseLeaving || phase == mesh.PhaseStopped
 	})
 	return k.list, nil
+}
+
+// markUnableToStart ends the grace of the pods that have no room, or whose node is not ready and no expected absence.
+func markUnableToStart(list []api.ExpectedPod, pods []kube.Pod, nodes *lifecycle.Status) {
+	isUnable := map[string]bool{}
+	for i := range pods {
+		p := &pods[i]
+		_, isAbsent := nodes.Absences.Nodes[p.Node]
+		isNodeDown := nodes.Facts[p.Node].NotReady && !isAbsent
+		if p.Running.IsZero() && !p.Terminating && (isNodeDown || p.Shortage.Node != "") {
+			isUnable[p.Name] = true
+		}
+	}
+	for i := range list {
+		list[i].IsStuck = list[i].IsStuck || isUnable[list[i].Name]
+	}
 }
 
 // withoutExcusedShortages drops the pods that wait for room on a node which is absent, or may lack that agent.

@@ -17,7 +17,9 @@ import (
 	"netchecker/api/trust"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose"
 	"netchecker/mesh/kube"
+	"netchecker/mesh/lifecycle"
 )
 
 func member(node string, life mesh.Life) mesh.Member {
@@ -68,6 +70,32 @@ func TestExpectedOf_MarksPodsThatDoNotStartOrEnd(t *testing.T) {
 	}
 	if got := next.Sub(now); got != 40*time.Second {
 		t.Errorf("the next change is in %v", got)
+	}
+}
+
+func TestExpected_GivesNoGraceToPodsThatCannotStart(t *testing.T) {
+	now := time.Now()
+	pods := []kube.Pod{
+		{Name: "full", Shortage: kube.Shortage{Node: "full"}, Created: now},
+		{Name: "dead", Key: mesh.Key{Node: "dead"}, Created: now},
+		{Name: "ran", Key: mesh.Key{Node: "dead"}, Running: now},
+		{Name: "joining", Key: mesh.Key{Node: "joining"}, Created: now},
+		{Name: "starting", Key: mesh.Key{Node: "ready"}, Created: now},
+	}
+	nodes := &lifecycle.Status{
+		Facts: map[string]diagnose.NodeFacts{"dead": {NotReady: true}, "joining": {NotReady: true}},
+	}
+	nodes.Absences.Nodes = map[string]mesh.Absence{"joining": {}}
+	list, _ := expectedOf(pods, now)
+	markUnableToStart(list, pods, nodes)
+	var stuck []string
+	for _, p := range list {
+		if p.IsStuck {
+			stuck = append(stuck, p.Name)
+		}
+	}
+	if want := []string{"full", "dead"}; !slices.Equal(stuck, want) {
+		t.Errorf("stuck: %v, want %v", stuck, want)
 	}
 }
 
