@@ -165,7 +165,7 @@ const serverHint = "; name the server with --server or NETCHECKER_SERVER"
 
 // credentialsHint names the ways to what a server withholds. With -web-config, only its users are one.
 const credentialsHint = "the right password, as NAME:PASSWORD in --server-user or NETCHECKER_SERVER_USER " +
-	"(the generated one has the name netchecker)"
+	"(the generated one has the name netchecker), and a --server that begins with http:// or https://"
 
 // refusal is an answer with another status than 200.
 type refusal struct {

@@ -35,6 +35,8 @@ type bundle struct {
 	to    *archive
 	hide  *redactor // nil where addresses stay
 	about strings.Builder
+	// isWithheld is set if the server has sent its findings in brief.
+	isWithheld bool
 }
 
 func newBundle(s *asker, o *output) *cobra.Command {
@@ -55,6 +57,9 @@ func newBundle(s *asker, o *output) *cobra.Command {
 			}
 			if err := b.write(cmd.Context(), file, strings.ToLower(parse.Trim(strings.Join(given, "")))); err != nil {
 				return err
+			}
+			if b.isWithheld {
+				fmt.Fprintln(cmd.ErrOrStderr(), "note: the bundle lacks the evidence, which needs", credentialsHint)
 			}
 			_, err := fmt.Fprintln(o.w, file)
 			return err
@@ -124,6 +129,7 @@ func (b *bundle) findings(ctx context.Context, id string) (list []diagnose.Findi
 func (b *bundle) gather(ctx context.Context, list []diagnose.Finding, answer string) {
 	var text, index strings.Builder
 	for i := range list {
+		b.isWithheld = b.isWithheld || list[i].IsBrief
 		text.WriteString(findingText(&list[i], b.o.now(), complete))
 	}
 	if err := b.get(ctx, "/api/v1/", nil, &index); err != nil {

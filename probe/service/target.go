@@ -296,8 +296,11 @@ func parseHTTP(name, text string) (Target, error) {
 		return Target{}, errors.New("bad URL: want a host, a numeric port, and %25 for a percent sign")
 	}
 	status := u.Fragment
-	if u.Hostname() == "" || u.User != nil || status != "" && !goodStatus.MatchString(status) {
-		return Target{}, errors.New("want a host, no user, and after # only a status such as 401")
+	if u.User != nil { // the error's URL is shown without them
+		return Target{}, errors.New("want no user or password before the host; to expect a refusal, end it in #401")
+	}
+	if u.Hostname() == "" || status != "" && !goodStatus.MatchString(status) {
+		return Target{}, errors.New("want a host, and after # only a status such as 401")
 	}
 	if port := u.Port(); port != "" {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {

@@ -26,7 +26,7 @@ var (
 	// retireHost has no Command, which would pass for a repair.
 	retireHost = Step{
 		Action: causes.Fix, Where: Anywhere, Only: OnPlainHosts,
-		Text: "If the host is gone for good, retire it: netcheck retire {node|HOST}.",
+		Text: "If the host is gone for good, run `netcheck retire {node|HOST}`.",
 	}
 	checkAgentLog = checkAt(Kubectl, "Read the agent's log.", "kubectl -n {namespace} logs --tail=20 {agentPod}",
 		"Errors about its connection to the server, its keys or its token.")
