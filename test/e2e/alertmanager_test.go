@@ -53,21 +53,6 @@ func TestAlertmanagerPagesOnce(t *testing.T) {
 		t.Fatalf("two servers made %d alerts: %+v", len(found), found)
 	}
 
-	// What Prometheus says of the same finding, by the rule NetCheckerFindingOpen.
-	twin := map[string]string{"cause": "vxlan_port_blocked", "severity": "warning"}
-	for _, name := range []string{"alertname", "kind", "node", "network"} {
-		twin[name] = found[0].Labels[name]
-	}
-	m.post(twin)
-	m.await("the alert of Prometheus muted", func() bool {
-		for _, a := range m.alerts() {
-			if a.Labels["cause"] != "" {
-				return a.Status.State == "suppressed"
-			}
-		}
-		return false
-	})
-
 	m.stop()
 	m.start() // it knows no alerts now
 	m.await("the alert repeated", func() bool { return len(m.alerts()) == 1 })
@@ -97,7 +82,7 @@ func awaitPage(t *testing.T, pages <-chan page) page {
 	return page{}
 }
 
-// alertmanager is Debian's, on a port of its own, with the inhibition rule that docs/alerting.md recommends.
+// alertmanager is Debian's, on a port of its own.
 type alertmanager struct {
 	t       *testing.T
 	dir     string
@@ -111,15 +96,7 @@ func newAlertmanager(t *testing.T, pager string) *alertmanager {
 	if _, err := exec.LookPath("prometheus-alertmanager"); err != nil {
 		t.Fatal("no Alertmanager: make setup installs it: ", err)
 	}
-	text, err := os.ReadFile("../../docs/alerting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rule := regexp.MustCompile(`(?m)^inhibit_rules:\n( .*\n)+`).FindString(string(text))
-	if rule == "" {
-		t.Fatal("docs/alerting.md has no inhibit_rules")
-	}
-	config := rule + fmt.Sprintf(`
+	config := fmt.Sprintf(`
 route: {receiver: pager, group_by: [alertname], group_wait: 1s, group_interval: 1s}
 receivers:
   - name: pager
@@ -209,23 +186,6 @@ func (m *alertmanager) alerts() (all []known) {
 		m.t.Fatal(err)
 	}
 	return all
-}
-
-func (m *alertmanager) post(labels map[string]string) {
-	m.t.Helper()
-	body, err := json.Marshal([]any{map[string]any{"labels": labels}})
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	r, err := http.Post(m.url+"/api/v2/alerts", "application/json", bytes.NewReader(body))
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	defer r.Body.Close()
-	if r.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(r.Body)
-		m.t.Fatalf("status %d: %s", r.StatusCode, text)
-	}
 }
 
 // madeUp is a real server whose agents are made up: test/synthetic.

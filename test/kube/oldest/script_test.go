@@ -125,7 +125,7 @@ func TestScript_KeepsSettingsUntilTheyAreReset(t *testing.T) {
 	if strings.Contains(c.kubectl(t, "get node node2 -o jsonpath={.status.conditions}"), "Netchecker") {
 		t.Error("the node keeps its condition")
 	}
-	isPassword := func(line string) bool { return strings.Contains(line, "/netchecker-password ") }
+	isPassword := func(line string) bool { return strings.Contains(line, "-password ") } // and its copy
 	reset := slices.DeleteFunc(c.applied(t, monitors), isPassword)
 	c.run(t, "PURGE=true", script)
 	wantSame(t, "after PURGE", c.applied(t, monitors), nil)
