@@ -59,7 +59,8 @@ type silence struct {
 }
 
 // follow takes the time of the last row, and the number of nodes that have bad paths to the agent, of so many peers.
-func (s *silence) follow(lastRow time.Time, failing, peers int, now time.Time) {
+// Only the running ones among these can report that.
+func (s *silence) follow(lastRow time.Time, failing, peers, running int, now time.Time) {
 	if !s.isWatched {
 		s.failing, s.usual, s.isWatched = failing, failing, true
 	}
@@ -69,7 +70,7 @@ func (s *silence) follow(lastRow time.Time, failing, peers int, now time.Time) {
 		}
 		s.lastRow, s.isSuspected = lastRow, false
 	}
-	enough := min(2, peers)
+	enough := min(2, peers, running)
 	if now.Sub(s.refuted) < time.Minute { // on a lossy node, some paths always begin to fail
 		enough = (peers - s.usual + 1) / 2
 	}
@@ -145,7 +146,7 @@ func (n *node) followAgents(p *paths) {
 			continue
 		}
 		_, lastRow := p.view.Reported(a.index)
-		a.follow(lastRow, p.complaintsAbout(a.index).unreachable, p.reportingNodes-1, now)
+		a.follow(lastRow, p.complaintsAbout(a.index).unreachable, p.reportingNodes-1, p.runningNodes(), now)
 	}
 	n.wasDown = !n.isReporting() && (n.wasDown || n.listed.NotReady)
 }

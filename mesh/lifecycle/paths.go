@@ -21,8 +21,10 @@ type paths struct {
 	hasPodAgents   bool
 	isBlamed       map[string]bool
 	turn           time.Duration
-	// complaints is nil until complaintsAbout needs it.
+	// complaints is nil until readComplaints is called.
 	complaints []complaints
+	// mayHaveStopped has the announced nodes that still count as reporting, and that a peer has lost.
+	mayHaveStopped map[*node]bool
 	// votes is the buffer of badFrom.
 	votes []matrix.Vote
 }
@@ -46,15 +48,33 @@ func (p *paths) isWitness(i int) bool {
 }
 
 func (p *paths) complaintsAbout(agent int) complaints {
-	if p.complaints == nil {
-		p.complaints = make([]complaints, p.view.Len())
-		for i, source := range p.nodeOf {
-			if p.view.HasBad(i) && p.isWitness(i) {
-				p.addComplaints(i, source)
-			}
+	p.readComplaints()
+	return p.complaints[agent]
+}
+
+// runningNodes is reportingNodes without those that may have just stopped. If many stop together, their last rows are
+// current for a few more seconds.
+func (p *paths) runningNodes() int {
+	p.readComplaints()
+	return p.reportingNodes - len(p.mayHaveStopped)
+}
+
+func (p *paths) readComplaints() {
+	if p.complaints != nil {
+		return
+	}
+	p.complaints = make([]complaints, p.view.Len())
+	for i, source := range p.nodeOf {
+		if p.view.HasBad(i) && p.isWitness(i) {
+			p.addComplaints(i, source)
 		}
 	}
-	return p.complaints[agent]
+	p.mayHaveStopped = map[*node]bool{}
+	for i, n := range p.nodeOf {
+		if p.complaints[i].unreachable > 0 && n.listed.isAnnounced() && p.isWitness(i) {
+			p.mayHaveStopped[n] = true
+		}
+	}
 }
 
 func (p *paths) addComplaints(i int, source *node) {
