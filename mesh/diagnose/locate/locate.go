@@ -317,6 +317,21 @@ func (p *PathStats) LoneRow(s *Suspect) (came time.Time) {
 	return came
 }
 
+// PeerRow returns when another node last reported if only the suspect's own paths fail; otherwise the zero time. Peers
+// that have all just died look the same as healthy ones until their rows are overdue.
+func (p *PathStats) PeerRow(s *Suspect) (newest time.Time) {
+	if s.Scope != ScopeNode || s.Class == Lossy || s.IsWithinNode() || s.Cells.Touched(In) != 0 {
+		return newest
+	}
+	for i, n := range p.NodeOf {
+		_, came := p.View.Reported(i)
+		if int(n) != s.Node && p.Allows(i, standing.Source) && came.After(newest) {
+			newest = came
+		}
+	}
+	return newest
+}
+
 // isSilent reports whether no agent of a node reports any more.
 func (p *PathStats) isSilent(n int) bool {
 	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool {

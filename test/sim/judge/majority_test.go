@@ -72,6 +72,25 @@ func TestJudge_ABlockedPortStaysBesideAnotherNodesDNS(t *testing.T) {
 	})
 }
 
+// The last rows of resting agents call their paths healthy for seconds after their nodes have died.
+func TestJudge_TheLastNodeGetsNoFilterForItsDeadPeers(t *testing.T) {
+	for offset := time.Duration(0); offset < 5*time.Second; offset += time.Second {
+		direct(t, fmt.Sprint("after ", offset), sim.Config{Nodes: 3}, func(s *script) {
+			s.runFor(offset)
+			s.PowerOff(1, false)
+			s.PowerOff(2, false)
+			isFilter := func(f diagnose.Finding) bool { return f.Kind == causes.PortBlocked }
+			for range 20 {
+				s.runFor(time.Second)
+				if slices.ContainsFunc(s.findings, isFilter) {
+					s.t.Fatalf("found %q", titlesOf(s.findings))
+				}
+			}
+			s.wantAlertFor(10 * time.Second)
+		})
+	}
+}
+
 func titlesOf(findings []diagnose.Finding) (titles []string) {
 	for _, f := range findings {
 		titles = append(titles, f.Title)

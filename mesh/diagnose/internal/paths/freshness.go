@@ -36,8 +36,10 @@ func (d *diagnosis) cleared() time.Time {
 	if needsHealthyPaths := p.Partial || p.Shape != locate.ShapeCut; needsHealthyPaths && !p.Silent {
 		cleared = cleared.Add(-p.Lag)
 	}
-	if row := p.Stats.LoneRow(&p.Suspect); !row.IsZero() && row.Before(cleared) {
-		return row
+	for _, row := range [...]time.Time{p.Stats.LoneRow(&p.Suspect), p.Stats.PeerRow(&p.Suspect)} {
+		if !row.IsZero() && row.Before(cleared) {
+			cleared = row
+		}
 	}
 	return cleared
 }
