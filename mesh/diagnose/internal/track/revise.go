@@ -144,7 +144,8 @@ func (a *alert) isExceededBy(c *finding.Candidate) bool {
 func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
 	isBetter := c.Kind == a.Kind && c.Proof > a.Proof && slices.Equal(c.Nodes, a.Nodes)
 	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
-	return a.isStopped(now) && !a.isExceededBy(c) && !isBetter && !isOverdue
+	isWorse := a.isExceededBy(c) || c.Location.Scope != locate.ScopePair && a.isWidenedBy(c)
+	return a.isStopped(now) && !isWorse && !isBetter && !isOverdue
 }
 
 // followNote publishes another note once that has lasted. Kubernetes marks pods as not ready up to half a minute late.

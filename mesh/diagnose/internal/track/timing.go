@@ -98,13 +98,16 @@ func rivalWait(a *alert, c *finding.Candidate) time.Duration {
 			break
 		}
 	}
-	isWider := a.Kind == c.Kind && a.Cause == c.Cause && !finding.Subset(c.Nodes, a.Nodes)
 	// An escalation waits no longer than a new finding would, unless it lacks the cause of the node's silence.
 	losesCause := a.CutsOff() && c.Proof < a.Proof
-	if a.isExceededBy(c) && !losesCause || isWider {
+	if a.isExceededBy(c) && !losesCause || a.isWidenedBy(c) {
 		return min(wait, max(c.For, settling))
 	}
 	return wait
+}
+
+func (a *alert) isWidenedBy(c *finding.Candidate) bool {
+	return a.Kind == c.Kind && a.Cause == c.Cause && !finding.Subset(c.Nodes, a.Nodes)
 }
 
 // isCompletedBy reports whether a candidate is the same split with further nodes on its sides.
