@@ -11,8 +11,8 @@ import (
 	"netchecker/mesh/matrix"
 )
 
-// Decide marks a candidate if it is accepted. open is its finding, or nil. That changes only after a debounce, so it
-// decides unless the candidate is more severe: a round with another diagnosis would raise an alert.
+// Decide marks a candidate if it is accepted. open is its finding, or nil. It judges the open finding, so that one odd
+// round raises no alert. It judges a more severe candidate itself.
 func (l *List) Decide(c, open *finding.Candidate) {
 	subject := c
 	if open != nil && !open.IsMilderThan(c) {
@@ -120,6 +120,9 @@ func (e *entry) fitsPlace(at *finding.Location) bool {
 		return len(at.Groups) == 2 && e.fitsEnds(at.Groups[0], at.Groups[1])
 	case at.Scope == locate.ScopePair && e.Peers.IsSet():
 		return len(at.Nodes) == 2 && e.fitsEnds(at.Nodes[:1], at.Nodes[1:])
+	case at.Scope == locate.ScopePair && e.Scope == locate.ScopeNode && e.Paths != 0:
+		// With a single witness, the outage of a node looks like that of a pair.
+		return slices.ContainsFunc(at.Nodes, e.nodes.Has)
 	}
 	// The fault of a node hits its paths to all others, which must be its peers.
 	hasAllPeers := e.peers.IsComplement && (!e.Peers.IsSet() || len(e.nodes.Names) == 1)

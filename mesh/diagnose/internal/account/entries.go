@@ -94,7 +94,8 @@ func (r *round) allowsRequest(q request) bool {
 		}
 		isNamed := slices.Contains(e.Services, q.topic.Name)
 		if !q.isTotal() { // chance decides which results show a partial loss
-			return isAccepted || isNamed && e.isPartial() && e.Selected.Has(agent.Node)
+			mayLose := isNamed || e.IsAboutPaths && e.MaxLoss > 0 // also before a new server has measured that loss
+			return isAccepted || mayLose && e.isPartial() && e.Selected.Has(agent.Node)
 		}
 		return isAccepted && !e.isPartial() && (!isNamed || e.hasEndpoint(q))
 	})

@@ -32,7 +32,8 @@ func (p *Pattern) otherPorts(n int, from mesh.Network) (states []probe.State) {
 		if err != nil || !slices.Contains(kinds, s.Kind) || to.Addr().Is4() != (p.Stats.Family == mesh.IPv4) {
 			continue
 		}
-		if s.State == probe.Failing && p.isLongAfterStart(reported.Add(-s.Age)) {
+		hasAnswered := s.Counts.Lost < s.Counts.Sent // a new agent has known nothing but the fault
+		if s.State == probe.Failing && hasAnswered && p.isLongAfterStart(reported.Add(-s.Age)) {
 			s.State = probe.OK
 		}
 		states = append(states, s.State)
