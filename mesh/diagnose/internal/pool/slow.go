@@ -23,9 +23,15 @@ func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
 	}
 	was := p.slow
 	p.slow = map[string]Fault{}
+	zones := make([][]int, len(p.nodes.zones))
+	for n, of := range p.nodes.list {
+		if !of.isAbsent {
+			zones[of.zone] = append(zones[of.zone], n)
+		}
+	}
 	for n, of := range p.nodes.list {
 		old, isOpen := was[of.name]
-		f, isSlow := p.slowNode(in, n, isOpen)
+		f, isSlow := p.slowNode(in, n, zones[of.zone], isOpen)
 		if !isSlow || len(p.slow) == maxFaults || p.isHeldNode(in, f) {
 			continue
 		}
@@ -51,8 +57,9 @@ func (p *Pool) isHeldNode(in *Input, f Fault) bool {
 	})
 }
 
-func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
-	zone, extra := p.nodes.zones[p.nodes.list[n].zone], p.nodes.list[n].lateAfter
+// slowNode compares a node with the present ones of its zone.
+func (p *Pool) slowNode(in *Input, n int, zone []int, isOpen bool) (Fault, bool) {
+	extra := p.nodes.list[n].lateAfter
 	if isOpen {
 		extra /= 2
 	}
