@@ -70,15 +70,15 @@ func TestWhatIsAwaitedForLongIsNotSaidSoon(t *testing.T) {
 }
 
 // Nothing tells where the endpoints behind a Service address live. A node is cut off, and from the same
-// moment on the service fails from all others: they most likely live there. What fails later, or what fails
-// while a node has long been cut off, is a matter of its own.
+// moment on the service fails from all others: they most likely live there. What fails later, or what other
+// nodes still reach without a loss, is a matter of its own.
 func TestWhereEndpointsAreHiddenANodeCutOffMayHaveThem(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		later time.Duration
 		at    int // where the service fails, -1 for all but the node that is cut off
 		said  bool
-	}{{"at once", 0, -1, false}, {"at once, from one node", 0, 4, false}, {"later", 40 * time.Second, 4, true}} {
+	}{{"at once", 0, -1, false}, {"at once, from one node", 0, 4, true}, {"later", 40 * time.Second, 4, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			const home = 1
 			w := newWorld(t, 6, nil)

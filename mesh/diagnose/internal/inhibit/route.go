@@ -24,6 +24,8 @@ type Route struct {
 	Address netip.Addr
 	// IsTranslated is set for a Service address, and IsCached if a DNS cache on the client's node forwards it.
 	IsTranslated, IsCached bool
+	// Reaching are the agents that have lost no request to a hidden end, although others have begun to.
+	Reaching []mesh.Key
 	// IsOwn is set if it leads to a pod of netchecker.
 	IsOwn bool
 }
@@ -47,13 +49,19 @@ func (f *fault) isOnRoute(r *Request, v *matrix.View) bool {
 		}
 	}
 	// An unknown end may be on any node that failed at about the same time.
-	mayHold := r.IsHidden && r.Began.Sub(f.Since).Abs() <= coincident
+	mayHold := r.IsHidden && r.Began.Sub(f.Since).Abs() <= coincident && !f.sparesEndOf(r)
 	return slices.ContainsFunc(r.To, func(to mesh.Key) bool {
 		if to.Node == from.Node {
 			return f.hitsInside(from, to)
 		}
 		return f.hitsBetween(from, to, to.Node == "" && mayHold) && !f.omits(from, to, v)
 	})
+}
+
+// sparesEndOf reports whether a request's hidden end cannot be on the fault's nodes, since other nodes still reach it.
+func (f *fault) sparesEndOf(r *Request) bool {
+	isWitness := func(agent mesh.Key) bool { return agent.Network == r.Agent.Network && !f.isAt(agent.Node) }
+	return f.Location.Scope == locate.ScopeNode && !f.IsPartial && r.Share == 1 && slices.ContainsFunc(r.Reaching, isWitness)
 }
 
 // takes reports whether the way of a request to an end is among some paths of the mesh.

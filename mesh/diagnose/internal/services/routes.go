@@ -2,6 +2,7 @@ package services
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/internal/role"
 	"netchecker/mesh"
@@ -31,6 +32,9 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 			p.route.IsCached = p.IsResolver() || p.IsDNS() && e.isCached(p)
 		}
 		p.route.Address, p.route.IsOwn, p.route.Backends = p.Addr(), s.isServer(), behind.To
+		if p.route.IsHidden {
+			p.route.Reaching = e.reaching(p)
+		}
 	}
 	switch s.names[0] {
 	case role.DNS:
@@ -38,6 +42,26 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 	case role.Server:
 		e.toServer = behind
 	}
+}
+
+// reaching returns the agents that have reported no loss at an endpoint since the first outage of it began.
+func (e *Evaluator) reaching(p *endpoint) (agents []mesh.Key) {
+	var began time.Time
+	for _, r := range p.reports {
+		if r.status == failed && (began.IsZero() || p.began(&r).Before(began)) {
+			began = p.began(&r)
+		}
+	}
+	if began.IsZero() {
+		return nil
+	}
+	for _, r := range p.reports {
+		_, reported := e.View.Reported(r.agent)
+		if r.status == clean && reported.Sub(began) > e.interval(p.target) {
+			agents = append(agents, e.View.Agent(r.agent).Key)
+		}
+	}
+	return agents
 }
 
 // unknownRoute is that to a backend whose address shows no node.
