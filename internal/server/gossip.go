@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/internal/cli"
@@ -94,30 +95,41 @@ func (s *Server) followRoster(ctx context.Context) error {
 	}
 }
 
-// roster is what agents are told; nil without gossip.
+// roster returns the one that agents get; nil without gossip.
 func (s *Server) roster() *roster.Roster {
-	if s.gossip == nil {
+	switch {
+	case s.gossip == nil:
 		return nil
+	case s.cfg.MasterFile == "":
+		return s.gossip.Roster()
 	}
-	roster := s.gossip.Roster()
-	if s.cfg.MasterFile == "" {
-		return roster
-	}
-	if last := s.told.Load(); last != nil && last.of == roster {
-		return last.told
-	}
-	told := vouchedFor(roster)
-	s.told.Store(&toldRoster{roster, told})
-	return told
+	return s.vouched.get(s.gossip.Roster)
 }
 
-// toldRoster is a roster and what agents are told of it.
-type toldRoster struct{ of, told *roster.Roster }
+// vouchedRoster caches the result of vouchedFor.
+type vouchedRoster struct {
+	mu           sync.Mutex
+	all, vouched *roster.Roster
+}
 
-// vouchedFor leaves strangers out: agents believe of a server that it knows whom it names. They hear of
-// strangers by gossip.
+// get returns the same pointer until the roster changes. Its readers rebuild their indexes for each new pointer, and
+// thousands of requests may ask at once.
+func (v *vouchedRoster) get(current func() *roster.Roster) *roster.Roster {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if all := current(); all != v.all {
+		v.all = all
+		v.vouched = vouchedFor(all)
+	}
+	return v.vouched
+}
+
+// vouchedFor leaves strangers out, since agents trust the members that a server names. Gossip still lists them.
 func vouchedFor(members *roster.Roster) *roster.Roster {
 	known := func(list []roster.Member) []roster.Member {
+		if !slices.ContainsFunc(list, roster.Member.Stranger) {
+			return list
+		}
 		return slices.DeleteFunc(slices.Clone(list), roster.Member.Stranger)
 	}
 	return &roster.Roster{Version: members.Version, Agents: known(members.Agents), Servers: known(members.Servers)}

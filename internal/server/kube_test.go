@@ -6,7 +6,9 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,6 +23,20 @@ import (
 
 func member(node string, life roster.Life) roster.Member {
 	return roster.Member{Agent: mesh.Agent{Name: "netchecker-agent-" + node, Key: mesh.Key{Node: node}}, Life: life}
+}
+
+func TestVouchedRoster_IsTheSameForRequestsThatComeTogether(t *testing.T) {
+	all := &roster.Roster{Agents: slices.Repeat([]roster.Member{member("made-up", roster.Alive)}, 10000)}
+	var cache vouchedRoster
+	var requests sync.WaitGroup
+	got := make([]*roster.Roster, 32)
+	for i := range got {
+		requests.Go(func() { got[i] = cache.get(func() *roster.Roster { return all }) })
+	}
+	requests.Wait()
+	if distinct := len(slices.Compact(got)); distinct != 1 {
+		t.Errorf("%d copies of one roster", distinct)
+	}
 }
 
 func TestVouchedFor_LeavesOutStrangers(t *testing.T) {

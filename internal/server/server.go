@@ -195,7 +195,7 @@ type Server struct {
 	guard    *guard.Guard
 	// identity is what the server proves in gossip.
 	identity *identity
-	told     atomic.Pointer[toldRoster]
+	vouched  vouchedRoster
 	hosts    hosts
 
 	accepted  *acceptedList

@@ -20,7 +20,7 @@ type Indexes struct {
 func (s *Indexes) Follow(r *roster.Roster) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r != nil && r != s.roster {
+	if r.Supersedes(s.roster) {
 		s.roster, s.current = r, r.Index()
 		if s.use(s.current.Hash()) == nil {
 			s.kept = append(s.kept[max(0, len(s.kept)+1-mesh.KeptIndexes):], s.current)

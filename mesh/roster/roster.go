@@ -49,6 +49,12 @@ type Roster struct {
 	Servers []Member
 }
 
+// Supersedes reports whether a roster, which may be nil, replaces the last one that a reader has seen. A request that
+// has waited for a lock may bring an older one.
+func (r *Roster) Supersedes(last *Roster) bool {
+	return r != nil && r != last && (last == nil || r.Version >= last.Version)
+}
+
 // Find returns the member with the key.
 func (r *Roster) Find(key mesh.Key) (Member, bool) {
 	i, ok := slices.BinarySearchFunc(r.Agents, key, func(m Member, k mesh.Key) int { return m.Key.Compare(k) })

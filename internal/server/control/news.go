@@ -97,7 +97,7 @@ func (n *newsLog) drop(key newsKey) {
 
 // follow notes what changed in the roster. The life of members is gossip's own news.
 func (n *newsLog) follow(r *roster.Roster) {
-	if r == nil || r == n.roster {
+	if !r.Supersedes(n.roster) {
 		return
 	}
 	n.roster, n.known = r, r.Known(nil)
