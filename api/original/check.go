@@ -37,10 +37,13 @@ const startingHeader = "Netchecker-Starting-Pods"
 // starting returns the number for startingHeader.
 func (a *attendance) starting() (n int) {
 	for _, pod := range a.pods {
+		if pod.Due {
+			continue
+		}
 		_, hasReported := slices.BinarySearchFunc(a.records, pod.Name, func(r *wire.Record, name string) int {
 			return strings.Compare(r.Name, name)
 		})
-		if !pod.Due && !hasReported {
+		if !hasReported {
 			n++
 		}
 	}
