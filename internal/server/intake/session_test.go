@@ -103,7 +103,7 @@ func TestNothingRecordedIsTakenByAServerThatRestarted(t *testing.T) {
 	if v := second.Frontend.Views.View(); len(v.Agents()) != 0 {
 		t.Errorf("%+v report", v.Agents())
 	}
-	if !strings.Contains(second.Log.String(), "well signed, and refused") {
+	if !strings.Contains(second.Log.String(), "rejected authenticated message") {
 		t.Error("nothing is logged")
 	}
 

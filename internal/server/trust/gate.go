@@ -287,7 +287,7 @@ func (g *Gate) refused(m *wire.Message, err error) (wire.Refusal, error) {
 // sayRefused logs, now and then, that something well signed is refused: somebody may be playing recordings.
 func (g *Gate) sayRefused(m *wire.Message, reason string) {
 	if g.said.AllowN(g.cfg.Now(), 1) {
-		g.log.Warn("well signed, and refused", "what", m.Purpose.String(), "agent", m.Name, "reason", reason)
+		g.log.Warn("rejected authenticated message", "what", m.Purpose.String(), "agent", m.Name, "reason", reason)
 	}
 }
 
