@@ -59,7 +59,7 @@ func TestCilium_CountsTheDeniedQueriesOnTheNodeOfTheDNSPod(t *testing.T) {
 		f.Location.Culprit != "node2" || !strings.Contains(f.Detail, says) {
 		t.Errorf("got %s: %s", f.Cause, f.Summary)
 	}
-	stepSaying(t, &f, "Admit UDP port 53")
+	stepSaying(t, &f, "admit UDP port 53 for all clients")
 	for _, seen := range w.seen {
 		if !strings.Contains(seen.Remedy[0].Command, "ciliumnetworkpolicies") || strings.Contains(seen.Check, "node1") {
 			t.Errorf("the checks are %s", seen.Check)

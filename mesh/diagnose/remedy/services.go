@@ -148,7 +148,7 @@ var (
 		Steps: []Step{
 			checkAt(Kubectl, "Find the policy.", FindCiliumPolicy.Steps[0].Command,
 				"One that selects {selected|either end} and does not admit {requests|these requests}."),
-			advise(Kubectl, "Admit {requests|these requests} in that policy, for all pods that need them."),
+			advise(Kubectl, "In the policy that selects {selected|either end}, admit {requests|these requests} for all clients."),
 			checkAt(Kubectl, CheckCilium.Text, CheckCilium.Command, "The identities of the denied packets."),
 		},
 	}

@@ -59,7 +59,7 @@ func policyForgetsUDP(t *testing.T, w *world) {
 			t.Errorf("no check prints %q", want)
 		}
 	}
-	if !strings.Contains(f.Remediation, "Admit UDP port 53 in that policy.") {
+	if !strings.Contains(f.Remediation, "In the policy that selects the service's pods, admit UDP port 53") {
 		t.Fatalf("the fix is: %s", f.Remediation)
 	}
 	w.apply(t, strings.Replace(dnsOnlyOverTCP, "TCP}", `TCP}, {port: "53", protocol: UDP}`, 1))
