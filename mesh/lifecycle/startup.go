@@ -28,11 +28,13 @@ func (s *state) followStartup(o *observation, l Limits) {
 }
 
 func (s *state) setDue(o *observation, l Limits) {
+	// A node whose clock was suspended may only have stalled, and then returns without a restart.
+	isBack := !o.isStopped && (o.restarted.After(s.stopped) || s.tried > 0)
 	switch {
 	case s.Excess == mesh.NotStarted:
 	case s.Reason == reasonNew && o.NotReady:
 		s.due = notAfter(s.due, s.limit)
-	case s.Reason == reasonNew, s.Reason == reasonBooted, o.hasBooted, !o.isStopped && o.restarted.After(s.stopped):
+	case s.Reason == reasonNew, s.Reason == reasonBooted, o.hasBooted, isBack:
 		s.booted = notAfter(s.booted, o.now)
 		s.due = notAfter(s.due, notAfter(o.now.Add(max(l.boot()-s.tried, l.Settle)), s.limit))
 	case o.Lost:
