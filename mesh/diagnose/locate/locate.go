@@ -117,7 +117,7 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 		}
 	}
 	set := s.wide(c, &all)
-	if set == 0 || c == Unreachable && p.sparesPair(set) {
+	if set == 0 || p.sparesPair(&s, set) {
 		return s, false
 	}
 	for k := range mesh.PathKind(mesh.PathKinds) {
@@ -143,13 +143,14 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 
 // sparesPair reports whether two nodes of a small mesh reach each other, both ways, by all of some kinds of path. The
 // fault is then that of the other nodes, however many they are.
-func (p *PathStats) sparesPair(set Kinds) bool {
-	if p.View.IsSampled() {
+func (p *PathStats) sparesPair(s *Suspect, set Kinds) bool {
+	isTelling := s.Class == Unreachable || s.Class == Lossy && !p.maySpareByChance(&s.Cells, set)
+	if p.View.IsSampled() || !isTelling {
 		return false
 	}
 	working := map[[2]int32]Kinds{}
 	for _, v := range p.poll(Unreachable).votes {
-		if !v.symptoms.Has(Unreachable) && !v.isLost {
+		if !isOf(v.symptoms.For(s.Class), s.Class) && !v.isLost {
 			working[[2]int32{v.a, v.b}] |= 1 << v.kind
 		}
 	}
@@ -159,6 +160,19 @@ func (p *PathStats) sparesPair(set Kinds) bool {
 		}
 	}
 	return false
+}
+
+// maySpareByChance reports whether a loss everywhere is likely to leave all paths of some pair healthy.
+func (p *PathStats) maySpareByChance(c *Cells, set Kinds) bool {
+	const unlikely = 0.01
+	expected := float64(len(p.all) * (len(p.all) - 1) / 2)
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		if set.Has(k) {
+			healthy := 1 - float64(c.Bad[k][Out])/float64(c.Known[k][Out])
+			expected *= healthy * healthy
+		}
+	}
+	return expected > unlikely
 }
 
 // localKinds are the kinds of the paths inside a node.
