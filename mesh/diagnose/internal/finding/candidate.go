@@ -178,10 +178,12 @@ func (c *Candidate) SameMessage(o *Candidate) bool {
 		slices.Equal(c.Variant.Names, o.Variant.Names)
 }
 
-// Narrows reports whether a candidate has the kind and cause of another one, at only some of its nodes.
+// Narrows reports whether a candidate has the kind and cause of another one, at only some of its nodes. One node
+// of a pair has more paths than the pair.
 func (c *Candidate) Narrows(o *Candidate) bool {
 	isSmaller := len(c.Nodes) > 0 && len(c.Nodes) < len(o.Nodes) // without nodes, it is about all
-	return c.Kind == o.Kind && c.Cause == o.Cause && isSmaller && Subset(c.Nodes, o.Nodes)
+	isAlike := c.Kind == o.Kind && c.Cause == o.Cause
+	return isAlike && isSmaller && o.Location.Scope != locate.ScopePair && Subset(c.Nodes, o.Nodes)
 }
 
 // IsMilderThan reports whether the candidate has a lower severity than another.
