@@ -104,7 +104,9 @@ func (fs *Faults) record(r *Request, e Explanation) {
 	if _, isWatched := fs.watched[r.ResultID]; isWatched {
 		fs.watched[r.ResultID] = e
 	}
-	if e.IsAccepted && e.Holds() {
+	// A check tries several times, so a fault that lets some packets pass does not fail it for long.
+	isBeyondAccepted := r.IsCheck && r.Share == 1 && e.IsPartial() && fs.now.Sub(r.Began) >= aftermath
+	if e.IsAccepted && e.Holds() && !isBeyondAccepted {
 		fs.accepted[r.ResultID] = true
 	} else if e.Holds() && r.Share > 0 {
 		fs.explained[r.ResultID] = true
