@@ -54,6 +54,15 @@ func TestJudge_RareCombinations(t *testing.T) {
 	}
 }
 
+// A node stalls after a boot without a network (1464), and a finding moves from a pair to its node (1367). Two lossy or
+// slow nodes of four have most of the paths (1431, 1655). An accepted fault meets new nodes without DNS (1604), or takes
+// one DNS pod from a node whose lookups fail (1347).
+func TestJudge_SeedsBeyondTheSweep(t *testing.T) {
+	for _, seed := range []uint64{1347, 1367, 1431, 1464, 1604, 1655} {
+		playSeed(t, seed)
+	}
+}
+
 func playSeed(t *testing.T, seed uint64) {
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
 		t.Parallel()

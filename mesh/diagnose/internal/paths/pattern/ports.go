@@ -16,6 +16,7 @@ import (
 
 // otherPorts returns the states of the probes of services that an agent of a node makes over the protocol and address
 // family that fail. One that has outlived the start of the fault counts as ok, since it now fails for another reason.
+// One that has never answered a new agent counts only if that agent reaches another.
 func (p *Pattern) otherPorts(n int, from mesh.Network) (states []probe.State) {
 	if n == None || !p.reportsSince(p.Stats.Nodes[n].Agent[from]) {
 		return nil
@@ -27,16 +28,23 @@ func (p *Pattern) otherPorts(n int, from mesh.Network) (states []probe.State) {
 	view, agent := p.Stats.View, int(p.Stats.Nodes[n].Agent[from])
 	row, _ := view.RowOf(agent)
 	_, reported := view.Reported(agent)
+	hasUnanswered := false
 	for _, s := range row.Services {
 		to, err := netip.ParseAddrPort(s.Address)
 		if err != nil || !slices.Contains(kinds, s.Kind) || to.Addr().Is4() != (p.Stats.Family == mesh.IPv4) {
 			continue
 		}
-		hasAnswered := s.Counts.Lost < s.Counts.Sent // a new agent has known nothing but the fault
-		if s.State == probe.Failing && hasAnswered && p.isLongAfterStart(reported.Add(-s.Age)) {
-			s.State = probe.OK
+		switch {
+		case s.State != probe.Failing || !p.isLongAfterStart(reported.Add(-s.Age)):
+			states = append(states, s.State)
+		case s.Counts.Lost < s.Counts.Sent:
+			states = append(states, probe.OK)
+		default:
+			hasUnanswered = true
 		}
-		states = append(states, s.State)
+	}
+	if hasUnanswered && slices.Contains(states, probe.OK) {
+		return append(states, probe.Failing)
 	}
 	return states
 }
@@ -68,8 +76,18 @@ func (p *Pattern) losesServices(n int) bool {
 
 // losesOtherPorts reports whether the suspect loses services, or most nodes lose one that may run on its node.
 func losesOtherPorts(p *Pattern) bool {
-	peers := locate.Spread(p.Stats.All(), locate.MaxCompared)
-	mostLose := 2*locate.Count(peers, p.losesServices) > len(peers)
+	witnesses, losing := 0, 0
+	for _, n := range locate.Spread(p.Stats.All(), locate.MaxCompared) {
+		states := p.otherPorts(n, mesh.Host)
+		if n == p.Node || len(states) == 0 {
+			continue
+		}
+		witnesses++
+		if slices.Contains(states, probe.Failing) {
+			losing++
+		}
+	}
+	mostLose := 2*losing > witnesses
 	return p.losesServices(p.Node) || p.Cells.Broken(locate.In) != 0 && mostLose
 }
 
