@@ -55,10 +55,10 @@ func TestJudge_RareCombinations(t *testing.T) {
 }
 
 // A node stalls after a boot without a network (1464), and a finding moves from a pair to its node (1367). Two lossy or
-// slow nodes of four have most of the paths (1431, 1655). An accepted fault meets new nodes without DNS (1604), or takes
-// one DNS pod from a node whose lookups fail (1347).
+// slow nodes of four have most of the paths (1431, 1655). An accepted fault meets new nodes without DNS (1604), takes
+// one DNS pod from a node whose lookups fail (1347), or resembles the slow answers that its node gets (1845).
 func TestJudge_SeedsBeyondTheSweep(t *testing.T) {
-	for _, seed := range []uint64{1347, 1367, 1431, 1464, 1604, 1655} {
+	for _, seed := range []uint64{1347, 1367, 1431, 1464, 1604, 1655, 1845} {
 		playSeed(t, seed)
 	}
 }

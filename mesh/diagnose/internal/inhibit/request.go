@@ -48,9 +48,11 @@ func FailureOf(s *probe.Service, interval time.Duration) finding.Failure {
 		Symptom: finding.NoAnswer, Packets: PacketsOf(s.Kind), RoundTrips: max(roundTrips[s.Kind], 1), Took: timeout,
 		Share: shareOf(s), Probes: inARow + float64(s.Age/interval),
 	}
+	lost, _ := s.Loss.Ratio()
+	isOnlySlow := s.Code == probe.CodeSlow && lost == 0
 	switch {
 	case s.State == probe.Failing:
-	case f.Share < 1:
+	case f.Share < 1, isOnlySlow:
 		f.Probes = min(f.Probes, window)
 	default: // the age may be that of an earlier loss
 		f.Probes, f.Took = inARow, late
