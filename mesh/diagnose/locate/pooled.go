@@ -127,8 +127,15 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 
 func (p *PathStats) isObserved(agent int) bool { return p.Allows(agent, standing.Counts) }
 
+// roundTrip includes that to an agent without CPU, since replies state how long their request has waited for it.
 func (p *PathStats) roundTrip(a, b int, k mesh.PathKind) time.Duration {
-	return p.Path(a, b, k).Probes[probe.UDP].RTT
+	from, to, _ := p.Ends(a, b, k)
+	if from < 0 || to < 0 || !p.Allows(from, standing.Source) || !p.Allows(to, standing.Expected) ||
+		p.View.IsHidden(from, to, p.Family) {
+		return 0
+	}
+	path, _ := p.View.PathBetween(from, to, p.Family)
+	return path.Probes[probe.UDP].RTT
 }
 
 // pooledSuspect returns a suspect with the place and the paths of a fault.
