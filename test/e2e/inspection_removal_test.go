@@ -106,6 +106,27 @@ func TestInspection_RemovesWhatNamesANode(t *testing.T) {
 	})
 }
 
+// An exception for the inspected port would leave the rule to all other traffic.
+func TestInspection_RemovesWhatDropsBySizeOrAtRandom(t *testing.T) {
+	t.Parallel()
+	forEachTool(t, map[string]string{
+		"IPT -A INPUT -i eth0 -p tcp -m length --length 40:65535 -j DROP":        "by their size",
+		"IPT -A INPUT -p tcp -m statistic --mode random --probability 1 -j DROP": "at random",
+		"{ meta l4proto tcp meta length > 39 drop; }":                            "by their size",
+		"{ meta l4proto tcp ip length > 39 drop; }":                              "by their size",
+		"{ meta l4proto tcp numgen random mod 100 < 100 drop; }":                 "at random",
+	}, func(n inspected, _, words string) {
+		addr := n.Node(2).Addr
+		n.wantOpen(false, "node1", "node2", addr, 81)
+		report := n.inspect(toPort81)
+		if bypass.MatchString(report) || !strings.Contains(report, words) {
+			n.t.Errorf("want %q, and nothing accepted:\n%s", words, report)
+		}
+		n.follow(report)
+		n.wantOpen(true, "node1", "node2", addr, 82)
+	})
+}
+
 // The rules admit other nodes than node1. The value is what the report must say.
 func TestInspection_AdmitsAMissingNodeLikeTheOthers(t *testing.T) {
 	t.Parallel()

@@ -173,7 +173,7 @@ var ruleCases = map[string]bool{
 	"IPT -A INPUT -m conntrack ! --ctstate NEW,ESTABLISHED -j DROP":                  false,
 	"IPT -A INPUT -p tcp -m addrtype --dst-type LOCAL -j DROP":                       true,
 	"IPT -A INPUT -m addrtype ! --dst-type LOCAL -j DROP":                            false,
-	"IPT -A INPUT -p tcp -m statistic --mode random --probability 1 -j DROP":         true,
+	"IPT -A INPUT -p tcp -m limit --limit 1000/s -j DROP":                            true,
 	"IPT -A INPUT -m mark --mark 7 -j DROP":                                          false,
 	"IPT -t raw -A PREROUTING -p tcp -j DROP":                                        true,
 	"IPT -A INPUT -p tcp --dport 80:82 -j ACCEPT; IPT -A INPUT -p tcp -j DROP":       false,

@@ -9,7 +9,8 @@ import (
 // This file finds the rules to remove. Accepting the probes ahead of a rule that names a node would leave all else
 // from that node blocked.
 
-// removal is a rule that names the traffic's own addresses, or nothing but the traffic.
+// removal is a rule that names the traffic's own addresses or nothing but the traffic, or that drops by size or at
+// random.
 type removal struct {
 	placedRule
 	hit    hit
@@ -17,6 +18,8 @@ type removal struct {
 	// naming is the term that does, and members are those of its addresses that belong to the traffic.
 	naming  term
 	members []span
+	// selection says how else the rule picks its packets; "" if it names the traffic.
+	selection string
 }
 
 // maxRemovals bounds the rules that one report removes, and maxMembers the addresses of one set.
@@ -37,8 +40,9 @@ func (n *Node) removalOf(h hit, t Traffic) *removal {
 		if !step.Verdict.Drops() && !n.dropsAll(step.chain.sibling(step.Target)) {
 			break
 		}
-		r := &removal{placedRule: step, hit: h, isIPv6: t.IsIPv6}
-		if plainName.MatchString(step.chain.Name) && (r.findPeers(t) || r.findTraffic(t)) && n.canRemove(r) {
+		r := &removal{placedRule: step, hit: h, isIPv6: t.IsIPv6, naming: term{Condition: &Condition{}}}
+		isRemovable := r.findPeers(t) || r.findTraffic(t) || r.findSelection()
+		if isRemovable && plainName.MatchString(step.chain.Name) && n.canRemove(r) {
 			return r
 		}
 	}
@@ -108,6 +112,27 @@ func (r *removal) findTraffic(t Traffic) bool {
 	}
 	r.naming = naming
 	return true
+}
+
+// findSelection looks for a condition that hits all senders and ports alike, so that no list of exceptions repairs it.
+func (r *removal) findSelection() bool {
+	for i := range r.Conditions {
+		switch c := &r.Conditions[i]; {
+		case c.isOfSize(r.isIPv6):
+			r.selection = "by their size"
+		case c.Field == Chance:
+			r.selection = "at random"
+		}
+	}
+	return r.selection != ""
+}
+
+func (c *Condition) isOfSize(isIPv6 bool) bool {
+	lengthAt := 2
+	if isIPv6 {
+		lengthAt = 4
+	}
+	return c.Field == Size || c.Field == NetworkHeader && c.Offset == lengthAt
 }
 
 // portsAt returns the ports that are tried at a hook.
@@ -294,6 +319,8 @@ func (r *removal) write(b *strings.Builder) {
 	}
 	names := enumerate(r.memberNames())
 	switch {
+	case r.selection != "":
+		b.WriteString("The rule selects packets " + r.selection + ", so it drops those of applications too.\n")
 	case r.members == nil:
 		b.WriteString("The rule names just this traffic.\n")
 	case r.naming.Set != "":

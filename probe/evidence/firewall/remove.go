@@ -34,6 +34,9 @@ func (n *Node) removalFix(r *removal) fix {
 
 // effect says what passes after a rule is deleted.
 func (r *removal) effect() string {
+	if r.selection != "" {
+		return "Delete the rule. If it protects the node from outsiders, limit it to them instead."
+	}
 	if r.members == nil {
 		return "Delete the rule. Other sources can then send this traffic too, unless another rule drops it."
 	}

@@ -146,6 +146,9 @@ const (
 	DestinationType
 	// PacketType tells unicast frames from others.
 	PacketType
+	// Size is the packet's length, and Chance a random number or a count of packets. An inspection decides neither.
+	Size
+	Chance
 )
 
 // The bits of State.

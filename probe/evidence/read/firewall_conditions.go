@@ -43,6 +43,7 @@ var (
 		unix.NFT_META_IIF: firewall.InIndex, unix.NFT_META_OIF: firewall.OutIndex,
 		unix.NFT_META_L4PROTO: firewall.Protocol, unix.NFT_META_NFPROTO: firewall.Family,
 		unix.NFT_META_PROTOCOL: firewall.EtherType, unix.NFT_META_PKTTYPE: firewall.PacketType,
+		unix.NFT_META_LEN: firewall.Size,
 	}
 	trackingFields = map[uint32]firewall.Field{unix.NFT_CT_STATE: firewall.State, unix.NFT_CT_STATUS: firewall.Status}
 	headerFields   = map[uint32]firewall.Field{
@@ -85,6 +86,14 @@ func (c *conditionReader) load(name string, data []byte) bool {
 			o.field = typeFields[number(unix.NFTA_FIB_FLAGS)]
 		}
 		c.loaded[number(unix.NFTA_FIB_DREG)] = o
+	case "numgen":
+		c.loaded[number(unix.NFTA_NG_DREG)] = operand{field: firewall.Chance}
+	case "byteorder":
+		var o operand
+		if f := c.loaded[number(unix.NFTA_BYTEORDER_SREG)].field; f == firewall.Size || f == firewall.Chance {
+			o.field = f // no value of these is ever compared
+		}
+		c.loaded[number(unix.NFTA_BYTEORDER_DREG)] = o
 	case "bitwise":
 		o, mask := c.loaded[number(unix.NFTA_BITWISE_SREG)], constant(data, unix.NFTA_BITWISE_MASK)
 		if o.mask != nil || mask == nil || !zero(constant(data, unix.NFTA_BITWISE_XOR)) {

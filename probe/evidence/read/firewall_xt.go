@@ -32,6 +32,10 @@ func xtMatch(name []byte, revision uint32, info []byte) []firewall.Condition {
 		list, isKnown = []firewall.Condition{hasState(number32(info), false)}, len(info) >= 4
 	case "addrtype":
 		list, isKnown = xtAddressTypes(revision, info)
+	case "length":
+		return []firewall.Condition{{Field: firewall.Size}}
+	case "statistic":
+		return []firewall.Condition{{Field: firewall.Chance}}
 	}
 	if !isKnown {
 		return []firewall.Condition{{}}
