@@ -100,8 +100,10 @@ func keepFirstStep(f *diagnose.Finding) {
 	}
 }
 
-// dropCommands leaves only what the steps are for.
+// dropCommands leaves only what the steps are for. A later step that prints how to carry out the first says nothing
+// without its command.
 func dropCommands(f *diagnose.Finding) {
+	f.Remedy = f.Remedy[:min(len(f.Remedy), 1)]
 	for i := range f.Remedy {
 		f.Remedy[i].Command = ""
 		f.Remedy[i].LookFor = ""
