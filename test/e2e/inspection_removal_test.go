@@ -114,7 +114,7 @@ func TestInspection_RemovesWhatDropsBySizeOrAtRandom(t *testing.T) {
 		"IPT -A INPUT -p tcp -m statistic --mode random --probability 1 -j DROP": "at random",
 		"{ meta l4proto tcp meta length > 39 drop; }":                            "by their size",
 		"{ meta l4proto tcp ip length > 39 drop; }":                              "by their size",
-		"{ meta l4proto tcp numgen random mod 100 < 100 drop; }":                 "at random",
+		"{ meta l4proto tcp numgen random mod 100 <= 99 drop; }":                 "at random",
 	}, func(n inspected, _, words string) {
 		addr := n.Node(2).Addr
 		n.wantOpen(false, "node1", "node2", addr, 81)
