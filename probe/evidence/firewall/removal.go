@@ -30,7 +30,7 @@ func (r *removal) isOfSet() bool {
 	return r.members != nil && (r.naming.Set != "" || len(r.members) < len(r.naming.spans))
 }
 
-// removalOf returns nil if no rule on the way to a drop can be removed without admitting other traffic.
+// removalOf returns the rule to remove on the way to a drop. It returns nil if the traffic needs an exception instead.
 func (n *Node) removalOf(h hit, t Traffic) *removal {
 	isOfProgram := func(r placedRule) bool { return ProgramOf(r.chain.Table, r.chain.Name) != "" }
 	if slices.ContainsFunc(h.path, isOfProgram) || !h.base.isChangeable() && h.owner() != Firewalld {
