@@ -127,6 +127,31 @@ func TestInspection_RemovesWhatDropsBySizeOrAtRandom(t *testing.T) {
 	})
 }
 
+// Each rule is on the packets' way, and drops the SYN or may do so for all that an inspection knows.
+func TestInspection_DeletesNoGuardThatLooksAtSizes(t *testing.T) {
+	t.Parallel()
+	forEachTool(t, map[string]string{
+		"IPT -A INPUT -p tcp -m length --length 0:60 -j DROP":                    "",
+		"IPT -A INPUT -p tcp -m length ! --length 61:65535 -j DROP":              "",
+		"IPT -A INPUT -p tcp --syn -m length --length 50:65535 -j DROP":          "",
+		"IPT -A INPUT -m mark ! --mark 7 -m length --length 40:65535 -j DROP":    "",
+		"IPT -A INPUT -p tcp --dport 1:1024 -m length --length 40:65535 -j DROP": "",
+		"{ meta length < 61 drop; }":                                             "",
+		"{ meta length 60 drop; }":                                               "",
+		"{ ip length < 61 drop; }":                                               "",
+		"{ meta l4proto tcp limit rate 1000/second meta length > 39 drop; }":     "",
+	}, func(n inspected, _, _ string) {
+		addr := n.Node(2).Addr
+		n.wantOpen(false, "node1", "node2", addr, 81)
+		report := n.inspect(toPort81)
+		if strings.Contains(report, "Delete") {
+			n.t.Errorf("want the rule kept:\n%s", report)
+		}
+		n.follow(report)
+		n.wantOpen(true, "node1", "node2", addr, 81)
+	})
+}
+
 // The rules admit other nodes than node1. The value is what the report must say.
 func TestInspection_AdmitsAMissingNodeLikeTheOthers(t *testing.T) {
 	t.Parallel()

@@ -114,27 +114,6 @@ func (r *removal) findTraffic(t Traffic) bool {
 	return true
 }
 
-// findSelection looks for a condition that hits all senders and ports alike, so that no list of exceptions repairs it.
-func (r *removal) findSelection() bool {
-	for i := range r.Conditions {
-		switch c := &r.Conditions[i]; {
-		case c.isOfSize(r.isIPv6):
-			r.selection = "by their size"
-		case c.Field == Chance:
-			r.selection = "at random"
-		}
-	}
-	return r.selection != ""
-}
-
-func (c *Condition) isOfSize(isIPv6 bool) bool {
-	lengthAt := 2
-	if isIPv6 {
-		lengthAt = 4
-	}
-	return c.Field == Size || c.Field == NetworkHeader && c.Offset == lengthAt
-}
-
 // portsAt returns the ports that are tried at a hook.
 func (t Traffic) portsAt(hook Hook) (ports []string) {
 	for _, f := range t.only(func(f Flow) bool { return f.Hook == hook && f.isNew() }).Flows {
@@ -320,7 +299,7 @@ func (r *removal) write(b *strings.Builder) {
 	names := enumerate(r.memberNames())
 	switch {
 	case r.selection != "":
-		b.WriteString("The rule selects packets " + r.selection + ", so it drops those of applications too.\n")
+		b.WriteString("The rule selects packets " + r.selection + ", whatever their address and port.\n")
 	case r.members == nil:
 		b.WriteString("The rule names just this traffic.\n")
 	case r.naming.Set != "":

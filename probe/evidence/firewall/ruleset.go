@@ -146,7 +146,8 @@ const (
 	DestinationType
 	// PacketType tells unicast frames from others.
 	PacketType
-	// Size is the packet's length, and Chance a random number or a count of packets. An inspection decides neither.
+	// Size is the packet's length in four bytes, the highest first. Chance is a random number or a count of packets.
+	// No sample has either.
 	Size
 	Chance
 )

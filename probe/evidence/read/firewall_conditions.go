@@ -16,6 +16,8 @@ type operand struct {
 	// size is 0 unless the field is a header.
 	offset, size int
 	mask         []byte
+	// swapped is the field that the value becomes in network byte order, in which nft compares magnitudes.
+	swapped firewall.Field
 }
 
 // element is a member of a set, or of a map to verdicts.
@@ -43,7 +45,6 @@ var (
 		unix.NFT_META_IIF: firewall.InIndex, unix.NFT_META_OIF: firewall.OutIndex,
 		unix.NFT_META_L4PROTO: firewall.Protocol, unix.NFT_META_NFPROTO: firewall.Family,
 		unix.NFT_META_PROTOCOL: firewall.EtherType, unix.NFT_META_PKTTYPE: firewall.PacketType,
-		unix.NFT_META_LEN: firewall.Size,
 	}
 	trackingFields = map[uint32]firewall.Field{unix.NFT_CT_STATE: firewall.State, unix.NFT_CT_STATUS: firewall.Status}
 	headerFields   = map[uint32]firewall.Field{
@@ -72,7 +73,11 @@ func (c *conditionReader) load(name string, data []byte) bool {
 	number := func(kind uint16) uint32 { return big32(field(data, kind)) }
 	switch name {
 	case "meta":
-		c.loaded[number(unix.NFTA_META_DREG)] = operand{field: metaFields[number(unix.NFTA_META_KEY)]}
+		o := operand{field: metaFields[number(unix.NFTA_META_KEY)]}
+		if number(unix.NFTA_META_KEY) == unix.NFT_META_LEN {
+			o.swapped = firewall.Size
+		}
+		c.loaded[number(unix.NFTA_META_DREG)] = o
 	case "ct":
 		c.loaded[number(unix.NFTA_CT_DREG)] = operand{field: trackingFields[number(unix.NFTA_CT_KEY)]}
 	case "payload":
@@ -87,13 +92,10 @@ func (c *conditionReader) load(name string, data []byte) bool {
 		}
 		c.loaded[number(unix.NFTA_FIB_DREG)] = o
 	case "numgen":
-		c.loaded[number(unix.NFTA_NG_DREG)] = operand{field: firewall.Chance}
+		c.loaded[number(unix.NFTA_NG_DREG)] = operand{field: firewall.Chance, swapped: firewall.Chance}
 	case "byteorder":
-		var o operand
-		if f := c.loaded[number(unix.NFTA_BYTEORDER_SREG)].field; f == firewall.Size || f == firewall.Chance {
-			o.field = f // no value of these is ever compared
-		}
-		c.loaded[number(unix.NFTA_BYTEORDER_DREG)] = o
+		from := c.loaded[number(unix.NFTA_BYTEORDER_SREG)]
+		c.loaded[number(unix.NFTA_BYTEORDER_DREG)] = operand{field: from.swapped}
 	case "bitwise":
 		o, mask := c.loaded[number(unix.NFTA_BITWISE_SREG)], constant(data, unix.NFTA_BITWISE_MASK)
 		if o.mask != nil || mask == nil || !zero(constant(data, unix.NFTA_BITWISE_XOR)) {

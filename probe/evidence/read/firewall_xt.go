@@ -33,7 +33,7 @@ func xtMatch(name []byte, revision uint32, info []byte) []firewall.Condition {
 	case "addrtype":
 		list, isKnown = xtAddressTypes(revision, info)
 	case "length":
-		return []firewall.Condition{{Field: firewall.Size}}
+		list, isKnown = xtLength(info)
 	case "statistic":
 		return []firewall.Condition{{Field: firewall.Chance}}
 	}
@@ -114,6 +114,18 @@ func xtICMP(info []byte) (list []firewall.Condition, isKnown bool) {
 		list = append(list, inHeader(1, false, firewall.Range{Low: []byte{low}, High: []byte{high}}))
 	}
 	return append(list, inHeader(0, false, firewall.Exactly(kind))), true
+}
+
+// xtLength reads the least and the largest length, and whether they are inverted.
+func xtLength(info []byte) (list []firewall.Condition, isKnown bool) {
+	if len(info) < 5 {
+		return nil, false
+	}
+	lengths := firewall.Range{
+		Low:  binary.BigEndian.AppendUint32(nil, uint32(binary.NativeEndian.Uint16(info))),
+		High: binary.BigEndian.AppendUint32(nil, uint32(binary.NativeEndian.Uint16(info[2:]))),
+	}
+	return append(list, operand{field: firewall.Size}.within(info[4] != 0, lengths)), true
 }
 
 // In struct xt_conntrack_mtinfo, eight addresses, two times, a protocol and four ports come before the flags.
