@@ -56,8 +56,8 @@ type Place func(name string) (at mesh.Key, known bool)
 
 const (
 	// maxReviews bounds the reviews under way, reviewTime is what one may take, reviewWait how long a
-	// claim waits for its turn.
-	maxReviews = 16
+	// claim waits for its turn. With reviews of a quarter of a second, enrolRate is still reached.
+	maxReviews = 64
 	reviewTime = 5 * time.Second
 	reviewWait = 2 * time.Second
 )
