@@ -26,8 +26,8 @@ const (
 	bodyGrowth = 4
 	// knownStep is the first buffer of a body from a known address: rows of 10,000 paths fit.
 	knownStep = 32 << 10
-	// spareBits bounds the size of a buffer that is used again. Most full updates of 5,000 nodes fit.
-	spareBits = 15
+	// spareBits bounds the size of a buffer that is used again. The full updates of 5,000 nodes fit.
+	spareBits = 17
 	// refuseTime is how long what is left of a refused body may take.
 	refuseTime = time.Second
 )

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -89,12 +88,14 @@ const overdueAfter = 10 * time.Second
 
 // seriesOf returns the original metrics of an agent. One that is silent in an expected absence has none: the rules of
 // every release alert on a counter of reports that stands still.
-func (s *Reports) seriesOf(rec *wire.Record, absences mesh.Absences, now time.Time) (a AgentSeries, exists bool) {
+func (s *Reports) seriesOf(
+	label string, rec *wire.Record, absences mesh.Absences, now time.Time,
+) (a AgentSeries, exists bool) {
 	absence, isExcused := absences.Nodes[rec.NodeName]
 	if !isExcused {
 		absence, isExcused = absences.Agents[rec.Name]
 	}
-	a = AgentSeries{Label: rec.Label(), Probes: s.book.series(rec.Label(), rec.Series(), now)}
+	a = AgentSeries{Label: label, Probes: s.book.series(label, rec.Series(), now)}
 	a.Reports, a.Missed = s.book.count(rec, absence, s.started, now)
 	return a, !isExcused || now.Sub(rec.LastUpdated) <= rec.Interval()+overdueAfter
 }
@@ -174,7 +175,7 @@ func (s *Reports) AgentSeries(ctx context.Context) ([]AgentSeries, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	latest := map[string]*wire.Record{}
+	latest := make(map[string]*wire.Record, len(records))
 	for _, rec := range records {
 		label := rec.Label()
 		if old := latest[label]; exists[rec.Name] && (old == nil || rec.LastUpdated.After(old.LastUpdated)) {
@@ -183,11 +184,10 @@ func (s *Reports) AgentSeries(ctx context.Context) ([]AgentSeries, error) {
 	}
 	out := make([]AgentSeries, 0, len(latest))
 	absences := s.cfg.Views.Current().Absences()
-	for _, rec := range latest {
-		if a, exists := s.seriesOf(rec, absences, now); exists {
+	for _, label := range slices.Sorted(maps.Keys(latest)) {
+		if a, exists := s.seriesOf(label, latest[label], absences, now); exists {
 			out = append(out, a)
 		}
 	}
-	slices.SortFunc(out, func(a, b AgentSeries) int { return strings.Compare(a.Label, b.Label) })
 	return out, nil
 }

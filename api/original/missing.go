@@ -104,21 +104,18 @@ func (s *Reports) addStuck(a *attendance) {
 
 // unprobed returns attendance.unprobed. The node of such an agent may have been cut off while no server ran.
 func (s *Reports) unprobed(a *attendance, view *matrix.View) (names []string) {
-	for _, pod := range a.pods {
-		if !pod.Due {
-			continue
-		}
-		at, hasReported := find(a.records, pod.Name)
-		if !hasReported {
-			continue
-		}
-		r := a.records[at]
+	byName := func(pod ExpectedPod, name string) int { return strings.Compare(pod.Name, name) }
+	for _, r := range a.records {
 		if r.Network == "" || !r.LastUpdated.Before(s.started) {
+			continue
+		}
+		at, exists := slices.BinarySearchFunc(a.pods, r.Name, byName)
+		if !exists || !a.pods[at].Due {
 			continue
 		}
 		_, isProbed := view.Find(r.Key())
 		if _, isAbsent := view.Absences().Nodes[r.NodeName]; !isProbed && !isAbsent {
-			names = append(names, pod.Name)
+			names = append(names, r.Name)
 		}
 	}
 	return names

@@ -152,6 +152,9 @@ func (m *Matrix) remarksOn(a *matrix.AgentView) (list []remark) {
 	if c, ok := m.Conflicts[a.Name]; ok {
 		add("address conflict", fmt.Sprintf("address conflict: %v and %v report under the name %s", c[0], c[1], a.Name))
 	}
+	if a.HasOnlyHealthyServices {
+		return list
+	}
 	for j := range a.Services {
 		if s := &a.Services[j]; s.State >= probe.Degraded && !probe.IsNodePort(s.Name) {
 			texts := serviceTexts(s, acceptedText(isAccepted(m.View, a.Key, s)))

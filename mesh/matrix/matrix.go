@@ -58,6 +58,8 @@ type entry struct {
 	// first is when the first row of this run of the agent came.
 	first time.Time
 	via   string
+	// hasOnlyHealthyServices says that none is degraded or failing.
+	hasOnlyHealthyServices bool
 	// doubts outlasts a restart of the agent.
 	doubts doubtPeriod
 	// since holds, for each of the row's details, when the path's state began by the matrix's clock.

@@ -127,6 +127,8 @@ func (m *Matrix) admit(head *mesh.Row, old *entry, via string, now time.Time) (*
 	e := &entry{row: Row{Row: *head}, received: now, first: now, via: via,
 		evidence: head.Evidence, evidenceAt: now.Add(-head.EvidenceAge)}
 	e.row.cells = &e.cells
+	e.hasOnlyHealthyServices = !slices.ContainsFunc(head.Services,
+		func(s probe.Service) bool { return s.State >= probe.Degraded })
 	e.followDoubt(old)
 	if old == nil {
 		e.tally = &tally{}

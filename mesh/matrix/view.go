@@ -75,6 +75,8 @@ type AgentView struct {
 	Doubt    mesh.Doubt
 	Services []probe.Service
 	Checks   []probe.Service
+	// HasOnlyHealthyServices, if set, saves a look at the services of thousands of agents.
+	HasOnlyHealthyServices bool
 	// Unwanted is what the agent's probe port gets that no agent sends, as its last row says.
 	Unwanted mesh.Unwanted
 	// Gaps are those of the last row.
@@ -94,6 +96,7 @@ func (v *View) listAgents() []AgentView {
 		if e := v.entries[i]; e != nil {
 			out[i].LastReport, out[i].Via = e.received, e.via
 			out[i].Doubt, out[i].Services = e.row.Doubt, believed(&e.row, e.row.Services)
+			out[i].HasOnlyHealthyServices = e.hasOnlyHealthyServices
 			out[i].Checks = believed(&e.row, e.row.Checks)
 			out[i].Unwanted, out[i].Gaps = e.row.Unwanted, e.row.Gaps
 			out[i].Evidence, out[i].EvidenceAt = v.EvidenceOf(i)

@@ -69,6 +69,14 @@ func (v *View) Find(key mesh.Key) (int, bool) {
 	return lo, lo < len(v.members) && v.members[lo].Key == key
 }
 
+// RoundTrip returns the udp round trip that PathBetween has, without unpacking the rest of the path.
+func (v *View) RoundTrip(i, j int, f mesh.Family) time.Duration {
+	if v.slot(j, f) < 0 || v.slot(i, f) < 0 || i == j || v.reports[i] != mesh.Reporting || v.reports[j].IsAway() {
+		return 0
+	}
+	return mesh.UnpackRTT(v.entries[i].cells.rtt[0].at(v.slot(j, f)))
+}
+
 // PathBetween returns the path from agent i to agent j in a family; false when there is none.
 func (v *View) PathBetween(i, j int, f mesh.Family) (mesh.Path, bool) {
 	if v.slot(j, f) < 0 || v.slot(i, f) < 0 || i == j {

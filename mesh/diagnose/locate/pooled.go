@@ -134,8 +134,7 @@ func (p *PathStats) roundTrip(a, b int, k mesh.PathKind) time.Duration {
 		p.View.IsHidden(from, to, p.Family) {
 		return 0
 	}
-	path, _ := p.View.PathBetween(from, to, p.Family)
-	return path.Probes[probe.UDP].RTT
+	return p.View.RoundTrip(from, to, p.Family)
 }
 
 // pooledSuspect returns a suspect with the place and the paths of a fault.
