@@ -33,7 +33,7 @@ func KeepHeapSmall() {
 }
 
 // A heap may double between collections while that adds at most headroom bytes, and grow by leastPercent in any case.
-const headroom, leastPercent = 112 << 20, 35
+const headroom, leastPercent = 112 << 20, 25
 
 // LimitHeadroom keeps a large heap from doubling between collections, until ctx ends. GOGC comes first. Most of a
 // server's heap holds no pointers, and costs a collection nothing.

@@ -43,7 +43,7 @@ func TestLimitMemory(t *testing.T) {
 }
 
 func TestGCPercentFor(t *testing.T) {
-	for mebibytes, want := range map[uint64]int{0: 100, 20: 100, 112: 100, 224: 50, 320: 35, 4000: 35} {
+	for mebibytes, want := range map[uint64]int{0: 100, 20: 100, 112: 100, 224: 50, 450: 25, 4000: 25} {
 		if got := gcPercentFor(mebibytes << 20); got != want {
 			t.Errorf("with %d MiB in use: %d, want %d", mebibytes, got, want)
 		}
