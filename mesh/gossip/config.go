@@ -143,7 +143,7 @@ func tuning(name string, encrypted bool, logs *logWriter) *memberlist.Config {
 	c.AwarenessMaxMultiplier = 4
 	c.PushPullInterval = 0 // the joiner exchanges lists, within the budget
 	c.TCPTimeout = 10 * time.Second
-	// News reaches N members in about log9(N) rounds: 10,000 within 3 s. Each round wakes the agent, news or not.
+	// News reaches N members in about log9(N) rounds: 10,000 within 3 s.
 	c.GossipInterval = 500 * time.Millisecond
 	c.GossipNodes = 8
 	c.RetransmitMult = 4

@@ -81,12 +81,11 @@ var (
 )
 
 func (d delegate) NodeMeta(int) []byte                  { return d.g.meta() }
-func (d delegate) GetBroadcasts(int, int) [][]byte      { return nil }
 func (d delegate) LocalState(bool) []byte               { return nil }
 func (d delegate) MergeRemoteState([]byte, bool)        {}
-func (d delegate) NotifyJoin(n *memberlist.Node)        { d.g.box.put(nodeEvent(eventAlive, n)) }
-func (d delegate) NotifyUpdate(n *memberlist.Node)      { d.g.box.put(nodeEvent(eventAlive, n)) }
-func (d delegate) NotifyLeave(n *memberlist.Node)       { d.g.box.put(nodeEvent(eventDown, n)) }
+func (d delegate) NotifyJoin(n *memberlist.Node)        { d.takeNews(nodeEvent(eventAlive, n)) }
+func (d delegate) NotifyUpdate(n *memberlist.Node)      { d.takeNews(nodeEvent(eventAlive, n)) }
+func (d delegate) NotifyLeave(n *memberlist.Node)       { d.takeNews(nodeEvent(eventDown, n)) }
 func (d delegate) NotifyConflict(_, n *memberlist.Node) { d.g.box.put(nodeEvent(eventConflict, n)) }
 
 // AckPayload is what we answer to a ping.

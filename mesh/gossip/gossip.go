@@ -32,9 +32,12 @@ type Gossip struct {
 	digest    atomic.Uint64
 	contacts  atomic.Pointer[contacts]
 	changed   chan struct{}
-	ctx       context.Context
-	cancel    context.CancelFunc
-	work      sync.WaitGroup
+	// hasNews has length 1, and ends an idle round. emptyPacket is the room for messages in a packet.
+	hasNews     chan struct{}
+	emptyPacket int
+	ctx         context.Context
+	cancel      context.CancelFunc
+	work        sync.WaitGroup
 	// joinCtx ends before ctx does: who leaves stops joining.
 	joinCtx     context.Context
 	cancelJoins context.CancelFunc
@@ -132,6 +135,7 @@ func (g *Gossip) newJoiner(seeds []*seed) *joiner {
 func (g *Gossip) create(transport memberlist.NodeAwareTransport) error {
 	config := tuning(g.self.Name, g.keyring != nil, &logWriter{log: g.cfg.Log, isIsolated: g.cfg.Isolated})
 	config.Transport = transport
+	g.hasNews, g.emptyPacket = make(chan struct{}, 1), config.UDPBufferSize-compoundHeader
 	d := delegate{g}
 	config.Delegate, config.Events, config.Conflict, config.Ping, config.Alive = d, d, d, d, g.guard
 	list, err := memberlist.Create(config)

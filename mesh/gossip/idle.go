@@ -1,0 +1,33 @@
+package gossip
+
+import "time"
+
+// idleRound is how long a member without news waits for its next round of gossip. Only a suspicion and its refutation
+// wait that long, since memberlist announces all other news.
+const idleRound = time.Second
+
+// compoundHeader is what memberlist puts before the messages of a packet.
+const compoundHeader = 2
+
+// GetBroadcasts has no messages, but holds a round of gossip that has none either. While it does, memberlist's ticker
+// does not wake the process, which is a fifth of a healthy agent's cost.
+//
+// Memberlist offers the room that its own messages leave. Only an empty round leaves a whole packet: a ping or an
+// answer, which must not wait, takes a part.
+func (d delegate) GetBroadcasts(_, room int) [][]byte {
+	if room < d.g.emptyPacket {
+		return nil
+	}
+	select {
+	case <-d.g.hasNews:
+	case <-d.g.cfg.After(idleRound):
+	case <-d.g.ctx.Done():
+	}
+	return nil
+}
+
+// takeNews takes a change that memberlist is about to pass on.
+func (d delegate) takeNews(e event) {
+	d.g.box.put(e)
+	poke(d.g.hasNews)
+}
