@@ -64,7 +64,6 @@ var ErrUnknownTable = errors.New("unknown destination table")
 
 // Codec encodes and decodes updates. It may be used by many goroutines.
 type Codec struct {
-	enc *zstd.Encoder
 	dec *zstd.Decoder
 	// raw holds buffers, as *[]byte, for updates while they are not packed: nothing of an Update points there.
 	raw sync.Pool
@@ -82,12 +81,7 @@ func New() *Codec {
 	if err != nil {
 		panic(err) // options are constants
 	}
-	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
-		zstd.WithEncoderCRC(true), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<18))
-	if err != nil {
-		panic(err) // options are constants
-	}
-	return &Codec{enc: enc, dec: dec}
+	return &Codec{dec: dec}
 }
 
 // appendHead appends the sections of an update's head.

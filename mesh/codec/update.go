@@ -23,9 +23,9 @@ func hasVersion(body []byte, version byte) bool {
 	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == version
 }
 
-// In a mesh whose turn takes s2From, which is above 1,000 nodes, updates are compressed with S2. zstd would save a
-// kilobyte or two, and take longer than the rest of their encoding. No zstd frame begins with s2Mark.
-const s2From, s2Mark = 30 * time.Second, 0
+// s2Mark precedes a block of S2. Agents of 2.4.0 may send a zstd frame instead, which never begins with it. zstd saves
+// a kilobyte or two of a large update, but takes longer than the rest of its encoding, and 300 kB of each agent's heap.
+const s2Mark = 0
 
 // EncodeUpdate appends the update to dst. Destinations in index, which may be nil, are written as numbers.
 func (c *Codec) EncodeUpdate(dst []byte, u *mesh.Update, index *mesh.Index) []byte {
@@ -35,9 +35,6 @@ func (c *Codec) EncodeUpdate(dst []byte, u *mesh.Update, index *mesh.Index) []by
 	defer c.recycle(scratch, part)
 	defer c.recycle(buffer, raw)
 	dst = append(append(dst, rowMagic...), updateVersion)
-	if u.Head.Turn < s2From {
-		return c.enc.EncodeAll(raw, dst)
-	}
 	//lint:ignore SA1019 servers of 2.4.0 read S2, and not its successor MinLZ.
 	part = s2.Encode(part[:cap(part)], raw)
 	return append(append(dst, s2Mark), part...)

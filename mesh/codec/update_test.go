@@ -87,9 +87,9 @@ func isSameUpdate(a, b *mesh.Update) bool {
 	return reflect.DeepEqual(one, other)
 }
 
-func TestUpdate_OfALargeMeshIsBoundedS2(t *testing.T) {
+func TestUpdate_IsBoundedS2(t *testing.T) {
 	codec, want := New(), sampleUpdate(rosterOfNodes(3).Index())
-	want.Index, want.Head.Turn = 0, s2From
+	want.Index = 0
 	body := codec.EncodeUpdate(nil, want, nil)
 	if got, err := codec.DecodeUpdate(body, &Indexes{}); body[4] != s2Mark || err != nil || !isSameUpdate(got, want) {
 		t.Errorf("mark %d: got %+v, %v", body[4], got, err)

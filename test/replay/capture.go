@@ -10,8 +10,10 @@ import (
 	"encoding/gob"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
+	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 
 	"netchecker/probe/evidence"
@@ -35,22 +37,19 @@ type Exchange struct {
 	Order *evidence.Order
 }
 
-// headerSize is that of an update, before its zstd frame. A file has the content of the frames: compressed together,
-// they take a fraction of the space.
+// headerSize is that of an update, before the mark of its S2 block. A file has the content of the blocks: compressed
+// together, they take a fraction of the space.
 const headerSize = 4
 
 // Save writes the capture to a file.
 func (c Capture) Save(file string) error {
-	decoder, err := zstd.NewReader(nil)
-	if err != nil {
-		return err
-	}
-	defer decoder.Close()
 	plain := Capture{Fault: c.Fault}
 	for _, e := range c.Exchanges {
-		if e.Update, err = decoder.DecodeAll(e.Update[headerSize:], bytes.Clone(e.Update[:headerSize])); err != nil {
+		sections, err := s2.Decode(nil, e.Update[headerSize+1:])
+		if err != nil {
 			return fmt.Errorf("update at %v: %w", e.At, err)
 		}
+		e.Update = slices.Concat(e.Update[:headerSize], sections)
 		plain.Exchanges = append(plain.Exchanges, e)
 	}
 	var data bytes.Buffer
