@@ -49,10 +49,10 @@ type Canary struct {
 	PolicyPort uint16 `json:"policy_port,omitempty"`
 }
 
-var podUID = regexp.MustCompile(`^[0-9a-f-]{1,64}$`)
+var podUID = regexp.MustCompile(`^[0-9a-f-]+$`)
 
 // IsValid reports whether an agent may ask the canary.
 func (c Canary) IsValid() bool {
-	return podUID.MatchString(c.UID) && probe.IsAlikeEverywhere(c.Pod.Addr()) &&
+	return len(c.UID) <= 64 && podUID.MatchString(c.UID) && probe.IsAlikeEverywhere(c.Pod.Addr()) &&
 		probe.IsAlikeEverywhere(c.Service.Addr())
 }

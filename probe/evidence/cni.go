@@ -79,11 +79,11 @@ type CNIDrops struct {
 // MaxDropSeries bounds CNIDrops.Counters.
 const MaxDropSeries = 16
 
-var cniText = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9 ,:/()!_-]{0,119}$`)
+var cniText = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9 ,:/()!_-]*$`)
 
 // IsCNIText reports whether a finding may quote a text from a CNI's port. Any process in the host network can listen
 // there, so the text must be short and free of markup, quotation marks and domain names.
-func IsCNIText(text string) bool { return cniText.MatchString(text) }
+func IsCNIText(text string) bool { return len(text) <= 120 && cniText.MatchString(text) }
 
 func (w *wire) cniAgents(s *Snapshot) {
 	const most = 8

@@ -64,6 +64,10 @@ func (w *Watch) woke() {
 func (w *Watch) launch(ctx context.Context, g *errgroup.Group, outcomes chan<- outcome) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if len(w.targets) == 0 && len(w.checks) == 0 { // new ones kick
+		w.wake = time.Time{}
+		return time.Hour
+	}
 	now := time.Now()
 	w.wake = now.Add(w.interval)
 	w.launchChecks(ctx, now)

@@ -68,10 +68,13 @@ const syntax = "want NAME=KIND://ADDRESS with dns-udp://IP[:PORT]/QUERY, dns-tcp
 	"dns://IP[:PORT]/QUERY for both, tcp://HOST:PORT, tls://HOST:PORT[/NAME], icmp://HOST, ntp://HOST[:PORT], " +
 	"http://…[#STATUS] or https://…[#STATUS]"
 
+// maxLabel is the length of the longest name, and of the longest label in DNS.
+const maxLabel = 63
+
 var (
 	goodStatus = regexp.MustCompile(`^[1-5][0-9][0-9]$`)
-	goodName   = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
-	goodLabel  = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$`)
+	goodName   = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
+	goodLabel  = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?$`)
 
 	// targetStart matches NAME[:ROLE]=KIND://, and nextTarget the same after another separator than a comma.
 	targetStart = regexp.MustCompile(`^` + startPattern)
@@ -177,7 +180,7 @@ func parseTarget(item string) (Target, error) {
 	if !found || !schemed {
 		return Target{}, errors.New(syntax)
 	}
-	if !goodName.MatchString(name) {
+	if len(name) > maxLabel || !goodName.MatchString(name) {
 		return Target{}, fmt.Errorf("name %q: want 1 to 63 letters, digits, dots, dashes and underscores",
 			redact.URL(name))
 	}
@@ -267,7 +270,7 @@ func checkName(name string) error {
 		return fmt.Errorf("query of %d bytes: want at most 253", len(name))
 	}
 	for label := range strings.SplitSeq(name, ".") {
-		if !goodLabel.MatchString(label) {
+		if len(label) > maxLabel || !goodLabel.MatchString(label) {
 			return fmt.Errorf("query %q: want a DNS name that must exist", name)
 		}
 	}
