@@ -71,31 +71,6 @@ func TestSender_EndsItsRestForAnyNews(t *testing.T) {
 	}
 }
 
-func TestSender_RestsOnThroughItsUsualLosses(t *testing.T) {
-	r := resting(1, 5000)
-	lose := func() { r.Result(r.now, probe.Result{Fate: probe.FateLost}) }
-	for range 4 {
-		lose()
-		r.send()
-	}
-	lose()
-	lose()
-	if !r.IsResting() {
-		t.Error("two losses end the rest on a network that always loses some")
-	}
-	lose()
-	if r.IsResting() {
-		t.Error("it rests after a third loss")
-	}
-	for range 6 {
-		r.send()
-	}
-	lose()
-	if r.IsResting() {
-		t.Error("it rests after a loss on a network that has become clean")
-	}
-}
-
 func TestSender_RestsOnWhileRarerProbesSucceedForTheFirstTime(t *testing.T) {
 	column := func(udp, tcp probe.State) mesh.Change {
 		statuses := [probe.Kinds]probe.Status{probe.UDP: {State: udp}, probe.TCP: {State: tcp}}

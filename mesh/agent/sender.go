@@ -31,7 +31,6 @@ type Sender struct {
 	// outcomes have, in place of their age, how long after created they ended.
 	outcomes []mesh.Outcome
 	counter  counter
-	strays   strays
 	created  time.Time
 	// usual and usualChanges are how many outcomes and changes were pending at the last update.
 	usual, usualChanges int

@@ -26,8 +26,7 @@ func (s *Sender) Result(now time.Time, r probe.Result) {
 	if r.RTT > 0 {
 		c.Trips.Add(r.RTT)
 	}
-	isLost := r.Fate.IsLost() && r.Fate != probe.FateDown
-	if r.Fate == probe.FateCorrupt || isLost && s.strays.add() {
+	if r.Fate == probe.FateCorrupt || r.Fate.IsLost() && r.Fate != probe.FateDown {
 		s.Wake(now)
 	}
 	listed := len(c.Misses) - c.late
@@ -47,7 +46,6 @@ func (s *Sender) Result(now time.Time, r probe.Result) {
 // takeTally returns the tally of the update with a sequence number, and begins the next.
 func (s *Sender) takeTally(now time.Time, sequence uint64) mesh.Tally {
 	t := s.counter.Tally
-	s.strays.sent()
 	s.counter = counter{Tally: mesh.Tally{Since: sequence, Paths: t.Paths[:0]}}
 	if len(t.Paths) == 0 {
 		return mesh.Tally{}
