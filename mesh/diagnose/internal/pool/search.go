@@ -260,12 +260,14 @@ func (s *search) opened(p Place) *rise {
 	return nil
 }
 
-// keep lets a fault claim its events while they are more than expected.
+// keep lets a fault claim its events while they are more than expected. Like its end, that is judged since its share
+// last fell: else the events before would keep it open for ever.
 func (s *search) keep(r *rise) {
 	const stillLikely = 2
 	times, rate := s.series(r)
-	probed := s.span(s.clockOf(r.Place).at(r.Since))
-	if chance.Excess(float64(len(times)), rate*probed) > stillLikely && !s.discardIfEnded(r) {
+	from := max(r.Since, r.fell)
+	probed := s.span(s.clockOf(r.Place).at(from))
+	if chance.Excess(float64(len(chance.Since(times, from))), rate*probed) > stillLikely && !s.discardIfEnded(r) {
 		s.keepWorseParts(r)
 		s.claim(r)
 	}
