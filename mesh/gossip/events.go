@@ -70,7 +70,7 @@ func poke(c chan<- struct{}) {
 	}
 }
 
-// delegate is the face that memberlist sees, but for the guard.
+// delegate takes the callbacks of memberlist.
 type delegate struct{ g *Gossip }
 
 var (
@@ -83,9 +83,8 @@ var (
 func (d delegate) NodeMeta(int) []byte                  { return d.g.meta() }
 func (d delegate) LocalState(bool) []byte               { return nil }
 func (d delegate) MergeRemoteState([]byte, bool)        {}
-func (d delegate) NotifyJoin(n *memberlist.Node)        { d.takeNews(nodeEvent(eventAlive, n)) }
-func (d delegate) NotifyUpdate(n *memberlist.Node)      { d.takeNews(nodeEvent(eventAlive, n)) }
-func (d delegate) NotifyLeave(n *memberlist.Node)       { d.takeNews(nodeEvent(eventDown, n)) }
+func (d delegate) NotifyJoin(n *memberlist.Node)        { d.g.box.put(nodeEvent(eventAlive, n)) }
+func (d delegate) NotifyUpdate(n *memberlist.Node)      { d.g.box.put(nodeEvent(eventAlive, n)) }
 func (d delegate) NotifyConflict(_, n *memberlist.Node) { d.g.box.put(nodeEvent(eventConflict, n)) }
 
 // AckPayload is what we answer to a ping.

@@ -137,7 +137,7 @@ func (g *Gossip) create(transport memberlist.NodeAwareTransport) error {
 	config.Transport = transport
 	g.hasNews, g.emptyPacket = make(chan struct{}, 1), config.UDPBufferSize-compoundHeader
 	d := delegate{g}
-	config.Delegate, config.Events, config.Conflict, config.Ping, config.Alive = d, d, d, d, g.guard
+	config.Delegate, config.Events, config.Conflict, config.Ping, config.Alive = d, d, d, d, d
 	list, err := memberlist.Create(config)
 	if err != nil {
 		return fmt.Errorf("gossip: %w", err)

@@ -1,6 +1,10 @@
 package gossip
 
-import "time"
+import (
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
 
 // idleRound is how long a member without news waits for its next round of gossip. Only a suspicion and its refutation
 // wait that long, since memberlist announces all other news.
@@ -26,8 +30,15 @@ func (d delegate) GetBroadcasts(_, room int) [][]byte {
 	return nil
 }
 
-// takeNews takes a change that memberlist is about to pass on.
-func (d delegate) takeNews(e event) {
-	d.g.box.put(e)
+// NotifyAlive ends an idle round, since memberlist may pass the message on. It holds its lock until it has queued that,
+// so the next round finds it.
+func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	poke(d.g.hasNews)
+	return d.g.guard.NotifyAlive(n)
+}
+
+// NotifyLeave ends an idle round too.
+func (d delegate) NotifyLeave(n *memberlist.Node) {
+	poke(d.g.hasNews)
+	d.g.box.put(nodeEvent(eventDown, n))
 }

@@ -33,8 +33,12 @@ func TestIdleRounds_DelayNeitherNewsNorPings(t *testing.T) {
 		if !whole(members, len(members)) {
 			t.Error("the mesh is not whole after ten quiet minutes")
 		}
+		began := time.Now()
 		if err := members[3].Leave(t.Context()); err != nil {
 			t.Fatal(err)
+		}
+		if took := time.Since(began); took >= farewellSent+farewellSpread {
+			t.Errorf("leaving took %v of virtual time, so a message was not sent", took)
 		}
 		if got := life(members[1], testAgent(3)); got != "agent-3 left" {
 			t.Errorf("%s, want agent-3 left", got)
