@@ -256,3 +256,26 @@ func nodesExcept(nodes int, except ...int) (list []int) {
 	}
 	return list
 }
+
+func TestJudge_AShortFaultLeavesTheVerdictOKOnceItIs(t *testing.T) {
+	for _, kind := range []probe.Kind{probe.UDP, probe.TCP} {
+		for _, length := range []time.Duration{12 * time.Second, 18 * time.Second, 24 * time.Second} {
+			direct(t, fmt.Sprint(kind, " for ", length), sim.Config{Nodes: 4}, func(s *script) {
+				s.Break("filter", sim.PortBlocked(1, kind))
+				s.runFor(length)
+				s.Heal("filter")
+				wasOK := false
+				for second := range 90 {
+					s.runFor(time.Second)
+					if wasOK && !s.isOK() {
+						s.t.Fatalf("not ok again %d s after the repair", second+1)
+					}
+					wasOK = s.isOK()
+				}
+				if !wasOK {
+					s.t.Error("never ok after the repair")
+				}
+			})
+		}
+	}
+}

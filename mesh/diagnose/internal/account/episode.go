@@ -58,8 +58,17 @@ func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
 func (e *Episode) hasLasted() bool {
 	// It may have occurred while no server ran.
 	hold := e.hold() + max(e.restored.Add(standing.FirstRows).Sub(e.Failing.Last), 0)
-	isOld := e.HasCounted && e.Failing.Observed.Sub(e.Failing.Since) >= verdictAfter
+	isOld := e.HasCounted && e.age() >= verdictAfter
 	return (isOld || e.Latest.IsTotal) && e.Failing.Pause() < hold && !e.mayBeAccepted
+}
+
+// age includes the present pause only if the failure comes and goes. A single one would else change the verdict after
+// its repair.
+func (e *Episode) age() time.Duration {
+	if e.hasReturned() {
+		return e.Failing.Observed.Sub(e.Failing.Since)
+	}
+	return e.Failing.Last.Sub(e.Failing.Since)
 }
 
 // hold returns the pause after which the failure has ended.
