@@ -14,7 +14,7 @@ const idleRound = time.Second
 const compoundHeader = 2
 
 // GetBroadcasts has no messages, but holds a round of gossip that has none either. While it does, memberlist's ticker
-// does not wake the process, which is a fifth of a healthy agent's cost.
+// does not wake the process twice a second.
 //
 // Memberlist offers the room that its own messages leave. Only an empty round leaves a whole packet: a ping or an
 // answer, which must not wait, takes a part.
