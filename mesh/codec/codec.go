@@ -47,6 +47,7 @@ const (
 	sectionServiceCounts    = 25 // present when a service has any
 	sectionCheckReasons     = 26 // present when a check has one
 	sectionRest             = 27 // present when the agent rests
+	sectionChecksum         = 28 // CRC-32 of all before it, which S2 lacks; 2.4.0 sends none
 )
 
 // MaxRow is the most bytes an update may have before compression: 65,536 columns with every detail.

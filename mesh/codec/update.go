@@ -1,10 +1,12 @@
 package codec
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 	"time"
@@ -32,12 +34,17 @@ func (c *Codec) EncodeUpdate(dst []byte, u *mesh.Update, index *mesh.Index) []by
 	buffer := c.buffer()
 	scratch := c.buffer()
 	raw, part := appendUpdate(*buffer, *scratch, u, index)
+	raw = appendSection(raw, sectionChecksum, checksumOf(raw))
 	defer c.recycle(scratch, part)
 	defer c.recycle(buffer, raw)
 	dst = append(append(dst, rowMagic...), updateVersion)
 	//lint:ignore SA1019 servers of 2.4.0 read S2, and not its successor MinLZ.
 	part = s2.Encode(part[:cap(part)], raw)
 	return append(append(dst, s2Mark), part...)
+}
+
+func checksumOf(sections []byte) []byte {
+	return binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(sections))
 }
 
 // unpack decompresses an update into a buffer.
@@ -131,6 +138,10 @@ func parseUpdate(u *mesh.Update, raw []byte, indexes *Indexes) (*mesh.Update, er
 	sections, err := splitSections(raw)
 	if err != nil {
 		return nil, fmt.Errorf("update: %w", err)
+	}
+	const tagAndLength = 2
+	if sum := sections[sectionChecksum]; sum != nil && !bytes.Equal(sum, checksumOf(raw[:len(raw)-tagAndLength-len(sum)])) {
+		return nil, errors.New("update: wrong checksum")
 	}
 	if err := decodeHead(&u.Head, &sections); err != nil {
 		return nil, fmt.Errorf("update: %w", err)
