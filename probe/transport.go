@@ -72,8 +72,6 @@ type Transport interface {
 	Send(out *Outgoing) error
 	// Receive hands over everything that has arrived since the last call.
 	Receive(take func(*Arrival))
-	// HasConnected reports whether a tcp probe has sent its request. Its answer can then wait for any later Receive.
-	HasConnected(cookie uint64) bool
 	// Abandon forgets a probe that timed out and says how far it had come: CodeTimeout, or for a tcp probe
 	// CodeHung if it had connected, and the class of an error that Receive has not handed over.
 	Abandon(kind Kind, cookie uint64) Code

@@ -138,9 +138,10 @@ func (e *Engine) pause() time.Duration {
 	switch {
 	case e.isConfirming():
 		return probe.Tick
-	case !e.pacer.isAhead || e.tracer.isActive() || e.pend.newest(e.isAwaited) != nil:
-		// Responders answer the probes of a beat one tick after it.
+	case !e.pacer.isAhead || e.tracer.isActive():
 		return min(beat.UntilStep(e.now.Wall+int64(gapSlack), 2*probe.Tick)+gapSlack, untilBeat)
+	case e.awaitsAnswers():
+		return min(beat.UntilStep(e.now.Wall+int64(gapSlack), probe.Tick)+gapSlack, untilBeat)
 	}
 	return untilBeat
 }
@@ -151,16 +152,9 @@ func (e *Engine) isConfirming() bool {
 	return len(e.search) > 0 || e.inbox.hasDue() || slices.ContainsFunc(e.confirmations.queue, isWaiting)
 }
 
-// isAwaited reports whether a probe under way needs a step before the next beat. The answer on a connection can wait,
-// since its round trip is that of the handshake.
-func (e *Engine) isAwaited(p *pending) bool {
-	switch {
-	case p.kind == probe.ICMP:
-		return p.flags&pendingSuspect == 0
-	case p.kind == probe.TCP && e.DecisiveKind() != probe.TCP:
-		return !e.tr.HasConnected(p.cookie)
-	}
-	return true
+// awaitsAnswers reports whether a probe is under way, other than a ping that is overdue.
+func (e *Engine) awaitsAnswers() bool {
+	return e.pend.newest(func(p *pending) bool { return p.kind != probe.ICMP || p.flags&pendingSuspect == 0 }) != nil
 }
 
 // wake asks for a step soon, after another goroutine has given the engine work.

@@ -469,36 +469,6 @@ func TestEngine_NeedsOnlyTheStepsThatItAsksFor(t *testing.T) {
 	})
 }
 
-func TestEngine_TakesTwoStepsInEachCalmBeat(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		clock := probe.SystemClock()
-		net := echotest.New(clock)
-		net.Attach(address(1), echo.NewResponder(echo.Config{Self: identity(1), Clock: clock}))
-		e, err := engine.New(engine.Config{Self: identity(0), Boot: 1, Transport: net.Port(address(0).Addr()), Clock: clock})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer e.Close()
-		e.SetTargets([]probe.Target{{ID: identity(1), Addr: address(1), Bytes: 1500}})
-		stepFor := func(length time.Duration) (steps int) {
-			for end := time.Now().Add(length); time.Now().Before(end); steps++ {
-				time.Sleep(e.Step())
-			}
-			return steps
-		}
-		stepFor(time.Minute)
-		const beats = 64
-		if steps := stepFor(beats * beat.Period); steps > 2*beats+1 {
-			t.Errorf("%d steps in %d beats", steps, beats)
-		}
-		for k, s := range e.Snapshot(nil)[0].Probes {
-			if s.State != probe.OK {
-				t.Errorf("%v: %+v", probe.Kind(k), s)
-			}
-		}
-	})
-}
-
 func TestEngine_many_readers(t *testing.T) {
 	m := healthy(t, 3)
 	e := m.agents[0].engine

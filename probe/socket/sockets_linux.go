@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 	"unsafe"
 
@@ -169,11 +168,6 @@ func (s *sockets) Rotate(flow int) error {
 // Health implements Transport.
 func (s *sockets) Health() probe.Health {
 	return probe.Health{Dropped: s.drops, Loopback: s.loop.check()}
-}
-
-// HasConnected implements Transport.
-func (s *sockets) HasConnected(cookie uint64) bool {
-	return slices.ContainsFunc(s.tcp.active, func(c *tcpConn) bool { return c.cookie == cookie && c.sent() })
 }
 
 // Abandon implements Transport.

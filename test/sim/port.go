@@ -37,9 +37,6 @@ func (p *port) stamp() {
 	}
 }
 
-// HasConnected implements probe.Transport.
-func (p *port) HasConnected(cookie uint64) bool { return p.hung[cookie] }
-
 // Abandon implements probe.Transport.
 func (p *port) Abandon(k probe.Kind, cookie uint64) probe.Code {
 	if k == probe.TCP && p.hung[cookie] {

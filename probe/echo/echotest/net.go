@@ -233,9 +233,6 @@ func (p *Port) InjectExpiry(to netip.AddrPort, flow uint8, router netip.Addr) {
 	})
 }
 
-// HasConnected implements probe.Transport.
-func (p *Port) HasConnected(cookie uint64) bool { return p.hung[cookie] }
-
 // Abandon implements probe.Transport.
 func (p *Port) Abandon(k probe.Kind, cookie uint64) probe.Code {
 	if k == probe.TCP && p.hung[cookie] {

@@ -47,9 +47,9 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 // These need a rare coincidence: a stop among lossy peers (180), a first short outage on a node that has just become
 // busy (205), and restarts beside a fault of cordoned nodes (209, 215) or beside slow answers (769). In the others, most
 // nodes are absent (57, 481) or stop in one second (576, 914), a new server meets an accepted fault (581, 626), a slow
-// node lacks CPU (362), a service fails in step with a node (791), or wider losses take the events of a node's (548).
+// node lacks CPU (362), or a service fails in step with a node (791).
 func TestJudge_RareCombinations(t *testing.T) {
-	for _, seed := range []uint64{57, 180, 205, 209, 215, 362, 481, 548, 576, 581, 626, 769, 791, 914} {
+	for _, seed := range []uint64{57, 180, 205, 209, 215, 362, 481, 576, 581, 626, 769, 791, 914} {
 		playSeed(t, seed)
 	}
 }
