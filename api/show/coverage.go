@@ -11,9 +11,11 @@ import (
 )
 
 // textCoverage writes each gap and its remedy, and the notes on what else is not checked. Unless the matrix is full,
-// one line stands for all that needs no action.
+// one line stands for all that needs no action. The name of a second network always shows, since the verdict would
+// otherwise read as that of the primary one.
 func (m *Matrix) textCoverage(w io.Writer) {
-	gaps, notes := m.Coverage.List(), noteLines(m.Coverage)
+	gaps := m.Coverage.List()
+	network, notes := noteLines(m.Coverage)
 	if !m.IsFull {
 		gaps = slices.DeleteFunc(slices.Clone(gaps), func(g coverage.Gap) bool { return g.IsRoutine })
 		if folded := len(m.Coverage.List()) - len(gaps) + len(notes); folded > 0 {
@@ -21,6 +23,7 @@ func (m *Matrix) textCoverage(w io.Writer) {
 				" no action; for the list, run: netcheck matrix --detail full"}
 		}
 	}
+	notes = slices.Concat(network, notes)
 	for _, g := range gaps {
 		label := "LIMITED"
 		if g.Blocking {
@@ -48,18 +51,23 @@ func (m *Matrix) textCoverageLast(w io.Writer) {
 	}
 }
 
-func noteLines(c *coverage.Report) (lines []string) {
+// noteLines returns the note that names a second network, and the others.
+func noteLines(c *coverage.Report) (network, lines []string) {
 	if c == nil {
-		return nil
+		return nil, nil
 	}
 	if c.NodePorts != nil && c.NodePorts.State != coverage.NodePortsChecked {
 		lines = append(lines, c.NodePorts.Summary)
 	}
 	for _, n := range c.Notes {
+		if n.Subject == coverage.SecondNetwork {
+			network = append(network, n.Summary)
+			continue
+		}
 		if n.Setting != "" {
 			n.Summary += " To add it: " + n.Setting + "."
 		}
 		lines = append(lines, n.Summary)
 	}
-	return lines
+	return network, lines
 }

@@ -71,3 +71,17 @@ func TestMatrix_FoldsWhatNeedsNoActionIntoOneLine(t *testing.T) {
 		t.Errorf("want the list:\n%s", out)
 	}
 }
+
+func TestMatrix_NamesASecondNetwork(t *testing.T) {
+	w := newWorld(t)
+	w.coverage.Store(&coverage.Report{
+		State: coverage.Complete,
+		Gaps:  []coverage.Gap{{IsRoutine: true, Summary: "No pings.", Remedy: "Allow them."}},
+		Notes: []coverage.Note{{Subject: coverage.SecondNetwork, Summary: "Only the host network storage is checked."}},
+	})
+	w.pass(false)
+	const want = "NOTE  Only the host network storage is checked.\nNOTE  1 limit of the checks needs no action"
+	if _, out := w.types("matrix"); !strings.Contains(out, want) {
+		t.Errorf("want the network above the folded limits:\n%s", out)
+	}
+}

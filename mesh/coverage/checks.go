@@ -86,7 +86,7 @@ func canaryGap(in Input) []observation {
 // notes lists what a verdict of ok does not cover. A mesh without pods has no applications to speak of.
 func notes(in Input) (list []Note) {
 	if in.NetworkName != "" {
-		return []Note{{Subject: "second_network", Summary: "Only the host network " + in.NetworkName + " is checked."}}
+		return []Note{{Subject: SecondNetwork, Summary: "Only the host network " + in.NetworkName + " is checked."}}
 	}
 	c, isPod := in.Checks, func(a matrix.AgentView) bool { return a.Network == mesh.Pod }
 	if c == nil || in.Cluster == nil && !slices.ContainsFunc(in.Agents, isPod) {
@@ -104,6 +104,9 @@ func notes(in Input) (list []Note) {
 	}
 	return slices.Concat(list, canaryNotes(in), agentNotes(in), upstreamNotes(in), commonPortNotes(in))
 }
+
+// SecondNetwork is the subject of the note that names the host network of a second mesh.
+const SecondNetwork = "second_network"
 
 // CommonPortPending is the subject of the note that the check of a common port has no result yet.
 const CommonPortPending = "common_port_pending"
