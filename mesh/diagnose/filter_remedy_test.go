@@ -132,6 +132,21 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 	}
 }
 
+// The proof is about forwarding, and the established flows between hosts still pass.
+func TestRemedy_OpensANodeThatAdmitsNothingNewToo(t *testing.T) {
+	firewall := func(*world) fault {
+		f := statefulFirewall(func(place) effect { return onlyNewFlowsFail })
+		f.evidence = countsUnsent(place{sick, mesh.Host})
+		return f
+	}
+	f := findingWith(t, 5, firewall, func(int, *evidence.Snapshot) {})
+	for _, want := range []string{"New connections to the node itself fail", "forward from", "in tcp/", "in udp/8472"} {
+		if text := f.Summary + "\n" + allowed(f); !strings.Contains(text, want) {
+			t.Errorf("no %q in %s", want, text)
+		}
+	}
+}
+
 // A policy of the CNI drops in FORWARD too, and may be intended.
 func TestRemedy_NamesAPolicyWhereOnlyPodsTakeNoConnections(t *testing.T) {
 	denyIngress := func(w *world) fault {

@@ -186,6 +186,8 @@ func (d *diagnosis) filterHooks() []remedy.Hook {
 	isForwarded := d.layer() == walk.Forward || d.layer() != walk.Input && d.layer() != walk.Output &&
 		!d.Cells.Touches(hh)
 	switch {
+	case isForwarded && d.Result.IsWall && !d.Cells.Touches(hh): // the hosts' established flows still pass
+		return []remedy.Hook{remedy.Forward, remedy.Input}
 	case isForwarded && d.Cells.Touches(hh):
 		return []remedy.Hook{remedy.Forward, own}
 	case isForwarded:
