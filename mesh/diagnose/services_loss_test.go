@@ -181,6 +181,22 @@ func TestServices_LightLossIsOneSteadyFinding(t *testing.T) {
 	})
 }
 
+// With these seeds, one agent loses enough queries for a bad state before the counts show the loss of all.
+func TestServices_LossOfAllPodsIsNotBlamedOnAnUnluckyNode(t *testing.T) {
+	t.Parallel()
+	for _, seed := range []uint64{5, 32, 39, 42, 79, 88} {
+		playLossy(t, seed, func(w *world) { w.asked = onePod }, func(w *lossyWorld) {
+			w.lose(func(at place, name string) bool {
+				return pods(at) && strings.HasSuffix(name, "udp") && w.random(at, name) < 0.1
+			})
+			found, _ := w.wait(2 * time.Minute)
+			if len(found) != 1 || len(w.seen) != 1 || found[0].Location.Scope != locate.ScopeCluster {
+				t.Errorf("seed %d: the findings were %q", seed, w.titles())
+			}
+		})
+	}
+}
+
 func TestServices_AnOutageLeavesNoLoss(t *testing.T) {
 	inLossyWorld(t, "30 s without DNS", func(w *lossyWorld) bool {
 		w.loseShare("dns", 1)

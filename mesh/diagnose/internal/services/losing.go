@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/services/loss"
@@ -91,7 +92,28 @@ func (e *Evaluator) windowSuspect(s *service, named []string) *input {
 	return in
 }
 
-func (p *endpoint) losesForMost() bool { return 2*p.count(tainted|lossy) > len(p.reports) }
+// losesForMost reports whether most agents of a network lose requests, so that those with a loss as their state are only
+// the unlucky ones.
+func (p *endpoint) losesForMost() bool {
+	var all, losing [mesh.Networks]int
+	var hasLossy [mesh.Networks]bool
+	for _, r := range p.reports {
+		network := p.view.Agent(r.agent).Network
+		all[network]++
+		if r.status&(tainted|lossy) != 0 {
+			losing[network]++
+		}
+		if r.status == lossy {
+			hasLossy[network] = true
+		}
+	}
+	for network := range all {
+		if hasLossy[network] && losing[network] > max(all[network]/2, 1) {
+			return true
+		}
+	}
+	return false
+}
 
 // addMeasure completes the candidate of a counted fault.
 func (in *input) addMeasure(c *finding.Candidate) {
