@@ -20,8 +20,8 @@ var (
 			checkAt(Kubectl, "Read the CNI agent's log, and compare its node names with those of the Nodes.",
 				CheckCNILog.Command,
 				"Errors about routes, or a node name that differs from `kubectl get nodes`, if only by capitals."),
-			advise(Kubectl, "If a name differs, give the host its Node's name, in lower case. "+
-				"For any other error, correct {cniConfig|the CNI's configuration}."),
+			advise(Kubectl, "If the log of {cni|the CNI agent} has other node names than the Nodes, give each host its "+
+				"Node's name, in lower case. For any other error, correct {cniConfig|the CNI's configuration}."),
 			restart(CNI, "Then restart {cni|the CNI agent} to write its routes."),
 		},
 	}

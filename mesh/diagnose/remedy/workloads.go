@@ -110,7 +110,7 @@ func (c Context) withRestart(s Step) (Step, Values) {
 	case m != nil && m.daemonSet != "":
 		s.Command = restartByLabel("{@Namespace}", "{@Label}", "daemonset/{@Name}", len(nodes))
 		if len(m.namespaces) > 1 {
-			s.Text += " It is in one of these namespaces."
+			s.Text += " It runs in " + strings.Join(m.namespaces, " or ") + "."
 		}
 	case w != nil && w.Kind == "Deployment":
 		s.Command = "kubectl -n {@Namespace} rollout restart deployment/{@}"
