@@ -166,8 +166,7 @@ func (r *reportedFault) try(t *testing.T, cures *cureTable) (failures []string) 
 	programs := trial(cfg)
 	programs.IPv6 = programs.IPv6 && !r.hasNoHostIPv6
 	j := newJudged(t, start(t, cfg, programs))
-	probesIPv6 := func(r oracle.Result) bool { return r.Family == "ipv6" && r.State == "ok" }
-	for j.poll(); cfg.IPv6 && !slices.ContainsFunc(j.results, probesIPv6); j.poll() {
+	for j.poll(); cfg.IPv6 && !allHostsProbeIPv6(j); j.poll() {
 		if time.Since(j.began) > patience {
 			t.Fatal("IPv6 is not probed")
 		}
@@ -183,6 +182,15 @@ func (r *reportedFault) try(t *testing.T, cures *cureTable) (failures []string) 
 		failures = append(failures, fmt.Sprintf("wrong: %s lacks %s", r.fault, strings.Join(missing, "; ")))
 	}
 	return slices.Concat(failures, failuresOf(j.Verdict()), cures.try(newCure(t, j.c, "reported-"+r.fault), 1))
+}
+
+// allHostsProbeIPv6 reports whether IPv6 works between all nodes. Agents that are given no such address find theirs one
+// after the other.
+func allHostsProbeIPv6(j *judged) bool {
+	paths := filter(j.results, func(r oracle.Result) bool {
+		return r.Path == "host-to-host" && r.Family == "ipv6" && r.Probe == "udp" && r.State == "ok"
+	})
+	return len(paths) == len(j.Nodes)*(len(j.Nodes)-1)
 }
 
 // inject breaks the lab and returns the truth about it.
