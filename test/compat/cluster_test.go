@@ -255,17 +255,6 @@ func (m *matrix) reporting(agents ...*slot) error {
 	return nil
 }
 
-func (c *cluster) awaitReporting(agents ...*slot) {
-	c.t.Helper()
-	c.await("updates", func() error {
-		m, err := c.matrix()
-		if err != nil {
-			return err
-		}
-		return m.reporting(agents...)
-	})
-}
-
 // awaitHealthy waits until all agents send updates and reports, every path has been ok, and the verdict is ok. The
 // paths need not be ok at the same moment: on a busy machine, agents that lag report theirs as unknown.
 func (c *cluster) awaitHealthy(stage string) {

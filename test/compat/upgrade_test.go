@@ -168,3 +168,14 @@ func (p *proxy) wantWholeRows(agents int) error {
 	}
 	return nil
 }
+
+func (c *cluster) awaitReporting(agents ...*slot) {
+	c.t.Helper()
+	c.await("updates", func() error {
+		m, err := c.matrix()
+		if err != nil {
+			return err
+		}
+		return m.reporting(agents...)
+	})
+}
