@@ -83,8 +83,11 @@ func (e *Evaluator) windowSuspect(s *service, named []string) *input {
 	}
 	in := e.suspect(s, losing, nodes)
 	in.scope, in.isLossOnly = locate.ScopeNode, true
-	if 2*len(nodes) > s.clientNodes || s.with(lossy).any((*endpoint).losesForMost) {
+	switch {
+	case 2*len(nodes) > s.clientNodes || s.with(lossy).any((*endpoint).losesForMost):
 		in.scope, in.isWhole = locate.ScopeCluster, true
+	case s.with(lossy).any((*endpoint).losesForMostOfANetwork):
+		return nil // these nodes are only the unlucky ones, and the counts will show the loss
 	}
 	if in.results.backends().all((*endpoint).isLossless) {
 		in.symptom = losingAtVIP
@@ -92,9 +95,10 @@ func (e *Evaluator) windowSuspect(s *service, named []string) *input {
 	return in
 }
 
-// losesForMost reports whether most agents of a network lose requests, so that those with a loss as their state are only
-// the unlucky ones.
-func (p *endpoint) losesForMost() bool {
+func (p *endpoint) losesForMost() bool { return 2*p.count(tainted|lossy) > len(p.reports) }
+
+// losesForMostOfANetwork reports whether most agents lose requests in a network in which some have a loss as their state.
+func (p *endpoint) losesForMostOfANetwork() bool {
 	var all, losing [mesh.Networks]int
 	var hasLossy [mesh.Networks]bool
 	for _, r := range p.reports {
