@@ -43,8 +43,9 @@ LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddresse
 PARTS ?= check race tool-tests evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
 	test-cluster test-planes test-kernels test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
-# mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits.
-NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read
+# mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits. filecheck starts no goroutine,
+# and the detector's own memory would exceed the limit that it tests.
+NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read ./internal/server/filecheck
 
 # $(call except,PATTERNS,OTHERS) lists the packages that match PATTERNS and not OTHERS.
 except = $(filter-out $(shell go list $(2)),$(shell go list $(1)))
