@@ -6,6 +6,8 @@ const (
 	// knownShare and unknownShare are the weight that an ordinary source holds. An agent has two connections to a
 	// server, and a few more during a fault.
 	knownShare, unknownShare = 8, 4
+	// usualWeight is that of a short header and the start of its body, which net/http reads together.
+	usualWeight = 2
 	// knownGrace and unknownGrace are how long the first request of an ordinary source is safe from new connections.
 	// Those wait instead, so that agents that start together do not evict each other. The first is enough for a
 	// handshake between continents. The second is short, since a flood from many addresses gets it too.
@@ -45,6 +47,14 @@ func (c *conn) nextEviction(isNew bool) (victim *conn, mustWait bool) {
 	if c.state == evicted {
 		return c, false
 	}
+	// An eviction frees no memory at once: net/http keeps a request for 500 ms if its body was not read. Long headers
+	// from many addresses would so use up the room that the backlog waits for. Refusing them costs no such time.
+	isCongested := g.closingWeight > g.maxWeight/4
+	if isCongested && !c.isKnown && c.weight > usualWeight {
+		c.evict()
+		return c, false
+	}
+
 	// Accepted connections get some more room, or those of a burst would evict each other as they read.
 	limit := g.maxWeight
 	if !isNew {
@@ -54,9 +64,8 @@ func (c *conn) nextEviction(isNew bool) (victim *conn, mustWait bool) {
 		return nil, false
 	}
 
-	// An eviction frees no memory at once: net/http keeps a request for 500 ms if its body was not read. A source above
-	// its share never waits for that, since its connections would fill the backlog for all.
-	if g.closingWeight > g.maxWeight/4 && c.excess() > 0 {
+	// A source above its share never waits, since its connections would fill the backlog for all.
+	if isCongested && c.excess() > 0 {
 		c.evict()
 		return c, false
 	}

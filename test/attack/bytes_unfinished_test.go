@@ -149,7 +149,7 @@ func TestUnfinishedRequests_ExhaustNoServer(t *testing.T) {
 		kinds  []string
 	}{
 		{"one address", agentsAddress, false, slices.Sorted(maps.Keys(unfinished()))},
-		{"many addresses", ownAddress, false, []string{"silent", "many fields", "long fields"}},
+		{"many addresses", ownAddress, false, []string{"silent", "short header", "many fields", "long fields"}},
 		{"TLS", agentsAddress, true, []string{"many fields", "long fields"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
