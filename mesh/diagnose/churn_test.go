@@ -259,6 +259,19 @@ func TestAnAgentThatDoesNotReportIsSaidAfterAWhile(t *testing.T) {
 	w.expect(w.run(20*time.Second), truth{kind: causes.AgentUnhealthy, cause: causes.NotReporting, nodes: []int{1}})
 }
 
+// They began to rest under the former server, and nothing tells them of one that returns at the same address.
+func TestANewServerWaitsForAgentsThatRest(t *testing.T) {
+	w := newWorld(t, 8, nil)
+	w.inject(fault{silent: func(at place) bool { return at.network == mesh.Pod && at.node < 4 }})
+	w.start()
+	if found := w.run(mesh.LongestRested + 5*time.Second); len(found) > 0 {
+		t.Errorf("too early: %s", found[0].Summary)
+	}
+	if found := w.run(20 * time.Second); len(found) != 1 || found[0].Cause != causes.NotReporting {
+		t.Errorf("want the agents that still do not report, found %q", w.titles())
+	}
+}
+
 func TestRefusedSignaturesAreNotTheServersNetwork(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
 	w.inject(fault{silent: func(place) bool { return true }})

@@ -32,7 +32,7 @@ import (
 
 // Tracker remembers findings from round to round. It is not safe for concurrent use.
 type Tracker struct {
-	now         time.Time
+	began, now  time.Time
 	standings   standing.History
 	worked      worked.Record
 	reports     reports
@@ -74,6 +74,9 @@ func (t *Tracker) Round(in Input) []Finding {
 	view := in.View // begin hides the declared partitions
 	standings, partitions := t.begin(&in)
 	t.alerts.Begin(in.Now)
+	if t.began.IsZero() {
+		t.began = in.Now
+	}
 	nodes := in.Nodes
 	t.snapshots.PodCIDRsOf = func(node string) []netip.Prefix { return nodes[node].PodCIDRs }
 	t.snapshots.ExternalIPsOf = func(node string) []netip.Addr { return nodes[node].ExternalIPs }
@@ -82,6 +85,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady, API: in.API, Worked: &t.worked,
+		Began: t.began,
 	}
 	r.Systems = sync.OnceValue(func() map[string]mesh.NodeSystem { return systemsOf(view, nodes) })
 	found := t.evaluate(&in, r, partitions.Impacts)

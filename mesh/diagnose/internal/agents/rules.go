@@ -33,6 +33,20 @@ const (
 	refusedDetail = "Messages arrive, but they are signed with another [[master-key||secret]] than the server has."
 )
 
+// afterRest is how long a new server waits for a first update. It cannot wake an agent that it has not heard from.
+const afterRest = mesh.LongestRested + silentFor
+
+var ofSilence = []rules.Wait[*suspect]{{For: afterRest, If: (*suspect).mayStillRest}}
+
+// mayStillRest reports whether an agent may have begun a rest under the server before this one.
+func (s *suspect) mayStillRest() bool {
+	return s.Now.Sub(s.Began) < afterRest && slices.ContainsFunc(s.agents, func(m *roster.Member) bool {
+		i, _ := s.View.Find(m.Key)
+		state, _ := s.View.Reported(i)
+		return state == mesh.ReportAbsent
+	})
+}
+
 // table has the rules in the order of evaluation. The first match counts.
 var table = []rule{
 	{
@@ -57,14 +71,15 @@ var table = []rule{
 		},
 	},
 	{
-		Cause: causes.NotReporting, Kind: causes.AgentUnhealthy, Symptoms: silent, For: silentFor,
+		Cause: causes.NotReporting, Kind: causes.AgentUnhealthy, Symptoms: silent, For: silentFor, Longer: ofSilence,
 		Eval:  rules.Always[*suspect](rules.Result{}),
 		Title: "The {network} agent of {node} does not report", Detail: "It answers the probes of its peers.",
 	},
 	{
 		Cause: causes.NotReporting, Kind: causes.ServerUnreachable, Symptoms: manySilent, For: silentFor,
-		Eval:  rules.Always[*suspect](rules.Result{Confidence: 0.6}),
-		Title: "{count} agents do not report", Detail: "They run on {nodes}, and answer the probes of their peers.",
+		Longer: ofSilence,
+		Eval:   rules.Always[*suspect](rules.Result{Confidence: 0.6}),
+		Title:  "{count} agents do not report", Detail: "They run on {nodes}, and answer the probes of their peers.",
 		Remedy: remedy.ReconnectAgents,
 	},
 	{

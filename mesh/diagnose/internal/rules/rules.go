@@ -99,6 +99,8 @@ type Round struct {
 	Snapshots *nodestate.Reader
 	// Experiments are the results of recent experiments, the newest first.
 	Experiments []*experiment.Result
+	// Began is the time of the server's first round.
+	Began time.Time
 	// ServerReady, API and RefusedAt are those of diagnose.Input.
 	ServerReady time.Time
 	API         mesh.APIAccess
