@@ -68,6 +68,22 @@ func pagesOf(data []byte) pages {
 // server can then write, and leaves a whole file.
 func start(t *testing.T, data []byte) (kept int, isMovedAside bool) {
 	t.Helper()
+	kept, isMovedAside, left := startOnce(t, data)
+	if left != nil {
+		t.Errorf("afterwards: %v", left.Err)
+	}
+	return kept, isMovedAside
+}
+
+// leftover is a file that is damaged after a server has written to it.
+type leftover struct {
+	store.Damage
+	data []byte
+}
+
+// startOnce is start, but returns what is left if that is not whole.
+func startOnce(t *testing.T, data []byte) (kept int, isMovedAside bool, left *leftover) {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "reports.db")
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
@@ -84,11 +100,17 @@ func start(t *testing.T, data []byte) (kept int, isMovedAside bool) {
 	if err := b.Close(); err != nil {
 		t.Error(err)
 	}
-	if damage, err := Run(t.Context(), path); damage.Err != nil || err != nil {
-		t.Errorf("afterwards: %v, %v", damage.Err, err)
+	if damage, err = Run(t.Context(), path); err != nil {
+		t.Fatal(err)
+	}
+	if damage.Err != nil {
+		left = &leftover{Damage: damage}
+		if left.data, err = os.ReadFile(path); err != nil {
+			t.Fatal(err)
+		}
 	}
 	aside, _ := filepath.Glob(path + ".damaged-*")
-	return kept, len(aside) > 0
+	return kept, len(aside) > 0, left
 }
 
 func TestRun_FindsDamageThatWouldEndTheServer(t *testing.T) {
@@ -100,6 +122,7 @@ func TestRun_FindsDamageThatWouldEndTheServer(t *testing.T) {
 	}{
 		"none":                     {func([]byte) {}, reports},
 		"a free list of 1 TiB":     {func(data []byte) { data[at.freeList+15] ^= 16 }, reports},
+		"a free list of two pages": {func(data []byte) { data[at.freeList+12] ^= 1 }, reports},
 		"a branch of 1 TiB":        {func(data []byte) { data[at.branch+15] ^= 16 }, reports},
 		"a branch's key far away":  {func(data []byte) { data[at.branch+19] ^= 64 }, reports},
 		"a branch that is a cycle": {func(data []byte) { copy(data[at.branch+24:], data[at.branch:][:8]) }, 0},
@@ -123,8 +146,19 @@ func TestRun_NoBitOfTheStructureLosesAReportUnnoticed(t *testing.T) {
 		for bit := range 8 * 48 {
 			data := bytes.Clone(whole)
 			data[page+bit/8] ^= 1 << (bit % 8)
-			if kept, isMovedAside := start(t, data); kept != reports && !isMovedAside {
+			kept, isMovedAside, left := startOnce(t, data)
+			if kept != reports && !isMovedAside {
 				t.Errorf("bit %d of the page at %d: kept %d of %d reports", bit, page, kept, reports)
+			}
+			if left == nil {
+				continue
+			}
+			// A known exception: the position of a branch's first key may lead to bytes of another page that sort first
+			// too. That shows only once they are overwritten, and the next start must then save all reports.
+			if isFirstKey := page == at.branch && bit/8 >= 16 && bit/8 < 20; !isFirstKey {
+				t.Errorf("bit %d of the page at %d: afterwards: %v", bit, page, left.Err)
+			} else if kept, _ := start(t, left.data); kept != reports+1 {
+				t.Errorf("bit %d of the branch: the next start kept %d of %d reports", bit, kept, reports+1)
 			}
 		}
 	}

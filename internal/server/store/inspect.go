@@ -57,6 +57,9 @@ func Inspect(path string, hasRead func()) error {
 	if err := tx.ForEach(checkBucket); err != nil {
 		return err
 	}
+	if err := checkLengths(tx); err != nil {
+		return err
+	}
 	_ = tx.Rollback() // it has changed nothing
 	return f.close()
 }
@@ -65,6 +68,26 @@ func Inspect(path string, hasRead func()) error {
 func checkBucket(name []byte, b *bolt.Bucket) error {
 	if b == nil || string(name) != bucket && string(name) != logBucket {
 		return fmt.Errorf("%w: unknown bucket %.32q", errDamaged, name)
+	}
+	return nil
+}
+
+// checkLengths finds a last page that claims to go on beyond the file, which bolt's check lets pass. The next write
+// would free those pages, and two later ones would share them.
+func checkLengths(tx *bolt.Tx) error {
+	pages := int(tx.Size()) / tx.DB().Info().PageSize
+	for id := 0; id < pages; id++ {
+		page, err := tx.Page(id)
+		if err != nil {
+			return err
+		}
+		if page.Type == "free" || page.Type == "meta" {
+			continue
+		}
+		if id+page.OverflowCount >= pages {
+			return fmt.Errorf("%w: page %d goes on beyond the last one", errDamaged, id)
+		}
+		id += page.OverflowCount
 	}
 	return nil
 }
