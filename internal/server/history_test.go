@@ -301,7 +301,11 @@ func (n *night) checkTimes(list []types.PastFinding) {
 		case !n.wasCut(f.ClosedAt.Add(-lag), *f.ClosedAt):
 			n.t.Errorf("it ends long after the repair: %+v", f)
 		case n.cuts.Covers(f.ClosedAt.Add(-openLag), *f.ClosedAt):
-			if then, _ := n.ask("findings?at", *f.ClosedAt); len(then.Findings) == 0 {
+			goesOn := func(other types.PastFinding) bool {
+				return !other.OpenedAt.After(*f.ClosedAt) && other.ClosedAt != nil && other.ClosedAt.After(*f.ClosedAt)
+			}
+			then, isKnown := n.ask("findings?at", *f.ClosedAt)
+			if isKnown && len(then.Findings) == 0 || !isKnown && !slices.ContainsFunc(list, goesOn) {
 				n.t.Errorf("it ends before the repair, and no other one goes on: %+v", f)
 			}
 		}
