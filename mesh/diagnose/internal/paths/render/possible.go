@@ -19,12 +19,17 @@ func (w *writer) ranked(all []message.Possible) []message.Possible {
 	if len(all) == 0 && (w.Verdict.Cause != causes.CauseUnknown || !known.IsStrong()) {
 		return nil
 	}
-	return known.Rank(all, func(p message.Possible) bool {
+	list := known.Rank(all, func(p message.Possible) bool {
 		isRelevant := relevant[p.Text]
 		// A counter of undelivered packets fits only the patterns that a host firewall fits.
 		isStray := p.Support == message.Hinted && p.Is(advice.HostFirewall) && !slices.ContainsFunc(all, p.Is)
 		return !isStray && (isRelevant == nil || isRelevant(w) || p.Site != nil)
 	})
+	if len(list) > 0 || w.Verdict.Cause == causes.CauseUnknown || w.Verdict.Proof >= causes.Answered {
+		return list
+	}
+	// The finding still names a probable cause, and must say how to check it.
+	return slices.DeleteFunc(slices.Clone(all), func(p message.Possible) bool { return p.Cause != w.Verdict.Cause })
 }
 
 // possible returns the likeliest causes, adapted to the cluster.
