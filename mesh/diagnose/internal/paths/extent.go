@@ -49,6 +49,9 @@ func (d *diagnosis) hits(k probe.Kind, c *finding.Candidate) bool {
 		return true
 	case c.Impact.Loss[k] == 1:
 		return true
+	case p.Connects: // a filter of UDP stalls no connection, so accepting it must not cover that
+		stalls := p.Facts.Mostly(locate.Out, k, probe.CodeHung) || p.Facts.Mostly(locate.In, k, probe.CodeHung)
+		return k == probe.TCP && stalls
 	default:
 		return p.Class == locate.TCPOnly && k == probe.UDP && p.Facts.MeanLoss(k) >= strayLoss
 	}
