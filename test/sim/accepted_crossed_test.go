@@ -148,8 +148,6 @@ func isKnownException(t testing.TB) bool {
 	return *graySeed == 60 && slices.Contains([]string{
 		// The loss gets a second finding for a while, about the pod network.
 		"TestAccepted_AGrayFaultStaysWithinItsEntry/everywhere_6",
-		// The entry is printed from a handful of corrupt probes, which give less than half of the true share.
-		"TestAccepted_AGrayFaultStaysWithinItsEntry/corruption",
 	}, t.Name())
 }
 

@@ -111,7 +111,7 @@ func faults() []row {
 		{"icmp to a node is dropped", PortBlocked(1, probe.ICMP), Healthy, later, clean,
 			code(probe.ICMP, probe.CodeTimeout)},
 		{"a node cannot report", Unreported(func(p Place) bool { return p.Node == 1 }), silent(1, OK),
-			staleIn(*nodes), gone, nil},
+			mesh.RestFor(time.Second) + staleIn(*nodes), gone, nil}, // its last update announced a rest
 	}
 }
 

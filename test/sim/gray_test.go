@@ -68,15 +68,8 @@ func TestGrayFaults_HaveOneSteadyFindingEach(t *testing.T) {
 	for _, g := range slices.Concat(grayLosses(), otherGrayFaults()) {
 		t.Run(g.name, func(t *testing.T) {
 			long.Except(t, "node_3", "outages")
-			usual := g.within
-			isLate := g.name == "corruption" && *graySeed == 60 // known exception: the sixth corrupt probe comes late
-			if isLate {
-				g.within += 30 * time.Second
-			}
 			t.Parallel()
-			if named := g.play(overBackground(t, Config{}, 0.0001)); isLate && named <= usual {
-				t.Errorf("named after %v: remove the exception", named)
-			}
+			g.play(overBackground(t, Config{}, 0.0001))
 		})
 	}
 }
@@ -118,11 +111,11 @@ func TestGrayFaults_InOtherClusters(t *testing.T) {
 	}
 }
 
-// play puts the fault in force until it has been named for a while, and repairs it. It returns when it was named.
-func (g grayFault) play(d *doctor) (named time.Duration) {
+// play puts the fault in force until it has been named for a while, and repairs it.
+func (g grayFault) play(d *doctor) {
 	d.Break("gray", g.fault(d.Cluster))
 	ids := map[string]bool{}
-	named = g.follow(d, ids)
+	named := g.follow(d, ids)
 	d.Heal("gray")
 	repaired := d.Now()
 	for found := d.open(); len(found) > 0; found = d.open() {
@@ -134,7 +127,6 @@ func (g grayFault) play(d *doctor) (named time.Duration) {
 	}
 	d.t.Logf("named after %v, closed after %v", named, d.Now()-repaired)
 	d.live(45 * time.Second)
-	return named
 }
 
 // follow returns when all findings were there. It fails for any other, and for one that closes.
