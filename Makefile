@@ -212,7 +212,7 @@ release: setup-release ### the release of this commit in bin/release/, built twi
 	@$(RELEASE_SETTINGS) tools/release/release.sh
 
 .PHONY: test test-release test-all test-labs test-slow
-test: setup-lab build ## linters, unit and integration tests, and one real fault in a lab (about 5 minutes)
+test: setup-lab build ## linters, unit and integration tests, and one real fault in a lab (about 12 minutes)
 	+@$(call each,unit fmt vet lint unit-labs)
 	@[ "$$(id -u)" = 0 ] || echo "not root: skipped the tests that need network namespaces or mounts, the real fault among them"
 
