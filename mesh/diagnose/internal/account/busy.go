@@ -34,7 +34,7 @@ func (r *round) busyEnd(from, to int) (agent int, isBusy bool) {
 }
 
 // mayBeStall reports whether an agent that does not run for a while can make a probe fail in this way. It causes no
-// error, its kernel still answers pings and handshakes, and it does not pick one kind of probe.
+// error, its kernel still answers pings and handshakes, and it does not pick one kind or size of probe.
 func mayBeStall(p *mesh.Path, k probe.Kind) bool {
 	const together = 5 * time.Second
 	s, udp, tcp, ping := &p.Probes[k], &p.Probes[probe.UDP], &p.Probes[probe.TCP], &p.Probes[probe.ICMP]
@@ -42,6 +42,8 @@ func mayBeStall(p *mesh.Path, k probe.Kind) bool {
 	case s.Code != probe.CodeTimeout && s.Code != probe.CodeLoss && s.Code != probe.CodeHung:
 		return false
 	case s.State == probe.Failing && ping.State == probe.Failing && ping.Age <= s.Age+together: // no old filter
+		return false
+	case k == probe.MTU && s.State == probe.Failing && s.MaxBytes > 0: // smaller packets pass
 		return false
 	case s.State != probe.Failing || s.Age < standing.LongestStall:
 		return true
