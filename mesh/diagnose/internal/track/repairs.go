@@ -16,6 +16,8 @@ import (
 type repair struct {
 	inhibit.Source
 	at time.Time
+	// wasPending is set if it was too short for a finding.
+	wasPending bool
 }
 
 // noteRepair records that an alert was last at its full weight at a moment, unless it was too short or unclear to
@@ -24,7 +26,7 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 	if a.state == pending && (a.Kind == causes.Unexplained || a.seen.Sub(a.stable) < closing) {
 		return
 	}
-	t.repairs[a.Key] = repair{sourceOf(&a.Candidate, a.peak), at}
+	t.repairs[a.Key] = repair{Source: sourceOf(&a.Candidate, a.peak), at: at, wasPending: a.state == pending}
 }
 
 // sourceOf keeps only what inhibition reads of a candidate.
@@ -46,7 +48,7 @@ func (t *Tracker) noteRepairs() {
 		for _, node := range in.nodes {
 			isMember := slices.ContainsFunc(in.members, func(c *finding.Candidate) bool { return c.Key == node.Key })
 			if !isMember && in.alert.seen.Equal(t.lastRound) && !in.alert.isStopped(t.now) {
-				t.repairs[node.Key] = repair{node, t.lastRound}
+				t.repairs[node.Key] = repair{Source: node, at: t.lastRound}
 			}
 		}
 	}
@@ -77,6 +79,9 @@ func (t *Tracker) noteEnd(a *alert) {
 func (t *Tracker) isLeftOver(c *finding.Candidate) bool {
 	supported := cmp.Or(c.Supported, t.now)
 	for _, r := range t.repairs {
+		if r.wasPending && c.Kind == causes.RepeatedOutages { // such outages are what it reports
+			continue
+		}
 		if supported.Sub(r.at) <= lastPaths && inhibit.Outlast.Inhibits(r.Source, c) {
 			return true
 		}
