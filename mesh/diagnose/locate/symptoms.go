@@ -159,9 +159,17 @@ func (r *results) blocksTCP() bool {
 		return !isTooSlow && !r.fails(probe.MTU)
 	case r.losesLarge(): // until a size is known to pass, both may be the first signs of an outage
 		mayHaveConnected := code == probe.CodeNone || code == probe.CodeReset || code == probe.CodeTooBig
-		return !mayHaveConnected && r[probe.MTU].MaxBytes > 0
+		return !mayHaveConnected && r[probe.MTU].MaxBytes > 0 && !r.mayHaveLostHandshake()
 	}
 	return true
+}
+
+// mayHaveLostHandshake reports whether a random loss accounts for the timeout of a connection. Only the last of the
+// attempts gives the code, and a black hole fails all the others.
+func (r *results) mayHaveLostHandshake() bool {
+	udp := &r[probe.UDP]
+	share, _ := udp.Loss.Ratio()
+	return r[probe.TCP].Code == probe.CodeTimeout && share > 0 && udp.BadFlows == 0
 }
 
 // isLossy reports whether packets are lost or late beyond what graver symptoms explain.
