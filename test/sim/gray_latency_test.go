@@ -106,7 +106,8 @@ func TestLatency_ThatLastsBecomesAWarning(t *testing.T) {
 	withFullLinks(t, func(t *testing.T, d *doctor, load Fault) {
 		d.Break("load", load)
 		info := d.staysOK(matrix.RoutineLoad - 10*time.Second)
-		if f := d.awaitWarning(30*time.Second, causes.HighLatency, "node02"); f.ID != info.ID {
+		// A small delay wakes no agent, so the server may learn of it a rest later.
+		if f := d.awaitWarning(30*time.Second+mesh.LongestRested, causes.HighLatency, "node02"); f.ID != info.ID {
 			t.Errorf("%q is another finding than %q", f.Summary, info.Summary)
 		}
 	})

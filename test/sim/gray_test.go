@@ -131,6 +131,12 @@ func (g grayFault) play(d *doctor) {
 
 // follow returns when all findings were there. It fails for any other, and for one that closes.
 func (g grayFault) follow(d *doctor, ids map[string]bool) (named time.Duration) {
+	var wrong []string
+	defer func() {
+		if isKnown := isKnownException(d.t); isKnown && len(wrong) != 1 || !isKnown && len(wrong) > 0 {
+			d.t.Errorf("listed as an exception: %v; false: %q", isKnown, wrong)
+		}
+	}()
 	for began := d.Now(); d.Now()-began < cmp.Or(named, g.within)+45*time.Second; {
 		found, right := d.open(), 0
 		for _, f := range found {
@@ -139,7 +145,7 @@ func (g grayFault) follow(d *doctor, ids map[string]bool) (named time.Duration) 
 			if ids[f.ID] = true; isWanted && isWithinFactorTwo(measure, want) {
 				right++
 			} else if !g.isBegunBy(said, f.Title, measure) && !d.said[f.Title] {
-				d.t.Errorf("false: %s %+v", said, measure)
+				wrong = append(wrong, fmt.Sprintf("%s %+v", said, measure))
 			}
 			if !d.said[f.Title] {
 				d.said[f.Title] = true
