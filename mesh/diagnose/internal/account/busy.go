@@ -43,7 +43,7 @@ func mayBeStall(p *mesh.Path, k probe.Kind) bool {
 		return false
 	case s.State == probe.Failing && ping.State == probe.Failing && ping.Age <= s.Age+together: // no old filter
 		return false
-	case k == probe.MTU && s.State == probe.Failing && s.MaxBytes > 0: // smaller packets pass
+	case k == probe.MTU && s.State == probe.Failing && s.MaxBytes > 0 && udp.State == probe.OK: // smaller packets pass
 		return false
 	case s.State != probe.Failing || s.Age < standing.LongestStall:
 		return true

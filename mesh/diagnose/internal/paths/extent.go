@@ -50,11 +50,17 @@ func (d *diagnosis) hits(k probe.Kind, c *finding.Candidate) bool {
 	case c.Impact.Loss[k] == 1:
 		return true
 	case p.Connects: // a filter of UDP stalls no connection, so accepting it must not cover that
-		stalls := p.Facts.Mostly(locate.Out, k, probe.CodeHung) || p.Facts.Mostly(locate.In, k, probe.CodeHung)
-		return k == probe.TCP && stalls
+		return k == probe.TCP && (d.stallsForSize(locate.Out) || d.stallsForSize(locate.In))
 	default:
 		return p.Class == locate.TCPOnly && k == probe.UDP && p.Facts.MeanLoss(k) >= strayLoss
 	}
+}
+
+// stallsForSize reports whether connections stall where large packets are lost. A long delay stalls them too, and has a
+// finding of its own.
+func (d *diagnosis) stallsForSize(w locate.Way) bool {
+	facts := &d.Pattern.Facts
+	return facts.Mostly(w, probe.TCP, probe.CodeHung) && facts.Still(w, probe.MTU, probe.Failing)
 }
 
 // blocks reports whether all large packets or all handshakes are lost on most of the suspect's paths. A connection that
