@@ -160,7 +160,7 @@ func churnIsSilent(t *testing.T, w *world) {
 	w.kubectl(t, "uncordon", node)
 	churn()
 	x.end(t)
-	_, text, err := w.get(t.Context(), "/api/v1/matrix?format=text")
+	_, text, err := w.get(t.Context(), "/api/v1/matrix?format=text&detail=full")
 	if err != nil || strings.Contains(text, "canary pod") || !strings.Contains(text, "egress are not checked") {
 		t.Errorf("want a canary that has answered, and a note on egress: %v\n%s", err, text)
 	}
