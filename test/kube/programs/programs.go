@@ -187,9 +187,11 @@ func (s *Store) build(ctx context.Context, folder, path, ldflags string) error {
 	fmt.Fprintf(s.log, "building %s for %s (kept for later runs; this can take many minutes)\n", name, s.Dir)
 	began := time.Now()
 	part := target + ".part"
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", "-s -w"+ldflags, "-o", part, path)
+	// As in the Makefile, the compiler makes no debug information for the linker to drop, and trades memory for time.
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-gcflags=all=-dwarf=false -c=1",
+		"-ldflags", "-s -w"+ldflags, "-o", part, path)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=", "GOGC=800", "GOMEMLIMIT=3GiB")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w: %s", name, err, out)
 	}
