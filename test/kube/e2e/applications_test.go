@@ -50,10 +50,15 @@ func (w *world) awaitFindings(t *testing.T, within time.Duration, summaries ...s
 // runCanary replaces the current canary with a new one, so that a test need not wait for the schedule.
 func (w *world) runCanary(t *testing.T) {
 	t.Helper()
-	w.kubectl(t, "-n", "netchecker", "patch", "cronjob/netchecker-canary", "-p", `{"spec": {"suspend": true}}`)
-	w.kubectl(t, "-n", "netchecker", "delete", "jobs", "--all", "--cascade=foreground")
+	w.suspendCanaries(t)
 	w.kubectl(t, "-n", "netchecker", "create", "job", fmt.Sprint("netchecker-canary-", time.Now().Unix()),
 		"--from=cronjob/netchecker-canary")
+}
+
+func (w *world) suspendCanaries(t *testing.T) {
+	t.Helper()
+	w.kubectl(t, "-n", "netchecker", "patch", "cronjob/netchecker-canary", "-p", `{"spec": {"suspend": true}}`)
+	w.kubectl(t, "-n", "netchecker", "delete", "jobs", "--all", "--cascade=foreground")
 }
 
 func (w *world) scheduleCanaries(t *testing.T) {

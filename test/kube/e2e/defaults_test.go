@@ -94,6 +94,8 @@ func originalCommandsWork(t *testing.T, w *world) {
 
 // cutOffNodePagesOnce turns off forwarding on a node, whose pod agent then still reports through a relay.
 func cutOffNodePagesOnce(t *testing.T, w *world) {
+	w.suspendCanaries(t) // the CNI's bridge plugin turns forwarding on for each new pod
+	defer w.scheduleCanaries(t)
 	p := w.prometheus(t, filepath.Base(filepath.Dir(t.Name())), nil)
 	await(t, "targets", func() error { return p.scrapes(t.Context(), 1, len(w.Nodes)) })
 	p.quiet(t)
