@@ -186,11 +186,12 @@ func (c *Cluster) prepareSpace(ctx context.Context) error {
 	if err := os.WriteFile(c.Path("node.sh"), nodeScript, 0o700); err != nil {
 		return err
 	}
+	// Without a MAC of its own the bridge borrows a port's, and the death of that node cuts off all others for seconds.
 	_, err = c.Exec(ctx, "sh", "-ec", `[ -e /proc/sys/net/bridge ] || modprobe br_netfilter
 hostname control-plane
 mount --make-rprivate /
 ip link set lo up
-ip link add kbr0 type bridge
+ip link add kbr0 address 02:00:00:00:00:01 type bridge
 ip addr add `+gateway+`/24 dev kbr0
 ip link set kbr0 up`)
 	return err
