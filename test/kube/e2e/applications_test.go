@@ -219,7 +219,7 @@ func felixIsFrozen(t *testing.T, w *world) {
 	defer w.scheduleCanaries(t)
 	w.runCanary(t)
 	await(t, "a canary answers", func() error {
-		_, text, err := w.get(t.Context(), "/api/v1/matrix?format=text")
+		_, text, err := w.get(t.Context(), "/api/v1/matrix?format=text&detail=full")
 		if err == nil && strings.Contains(text, "no canary pod has answered") {
 			return fmt.Errorf("the matrix says: %s", text)
 		}

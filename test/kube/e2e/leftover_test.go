@@ -61,9 +61,11 @@ func (w *world) objects(t *testing.T) []string {
 
 // purge removes netchecker and wants the cluster as it was.
 func purge(t *testing.T, w *world, before []string) {
-	if _, err := w.script(t.Context(), "PURGE=true"); err != nil {
+	out, err := w.script(t.Context(), "PURGE=true")
+	if err != nil {
 		t.Fatal(err)
 	}
+	t.Log(out)
 	w.asBefore(t, before)
 	for _, n := range w.Nodes {
 		out, err := n.Exec(t.Context(), "ss", "-Hlntu")

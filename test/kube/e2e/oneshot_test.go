@@ -288,8 +288,11 @@ func oddCluster(t *testing.T, w *world) {
 			w.startTest(t, "--skip=host-network").want(1, "node_not_ready", "dead (NotReady", "windows (not Linux)")
 		}},
 		part{"SelectedNodes", func(t *testing.T, w *world) {
-			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)").
-				want(1, "no_host_agents", "2 nodes tested", refusal, "--skip host-network")
+			r := w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)")
+			r.want(1, "no_host_agents", refusal, "--skip host-network")
+			if !strings.Contains(r.file("stdout"), "2 nodes tested") {
+				t.Error("the list of checks does not say that 2 nodes were tested")
+			}
 		}},
 		part{"SkippedHosts", func(t *testing.T, w *world) {
 			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)", "--skip=host-network").

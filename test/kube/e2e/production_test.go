@@ -221,7 +221,7 @@ func (p *production) nothingWasFound(t *testing.T) {
 	for _, e := range p.hook.since(time.Time{}) {
 		t.Errorf("the webhook got %s", e.Finding.Headline())
 	}
-	_, text, err := p.get(t.Context(), "/api/v1/matrix?format=text")
+	_, text, err := p.get(t.Context(), "/api/v1/matrix?format=text&detail=full")
 	t.Log(text)
 	if err != nil || strings.Contains(text, "only through") || !strings.Contains(text, "has no NodePort") {
 		t.Errorf("want no relay, and the reason why NodePorts are not checked: %v", err)
