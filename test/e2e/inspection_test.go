@@ -195,7 +195,17 @@ var ruleCases = map[string]bool{
 	"{ policy drop; tcp dport vmap { 22 : drop, 81 : accept }; }":                    false,
 	"{ ip saddr . tcp dport { 192.0.2.1 . 81 } drop; }":                              true,
 	"{ ip saddr . tcp dport { 192.0.2.1 . 81 } accept; tcp dport 82 drop; }":         false,
-	"{ meta mark 7 accept; meta l4proto tcp drop; }":                                 true,
+	"{ ip saddr . tcp dport { 192.0.2.1 . 82, 192.0.2.9 . 83 } drop; }":              false,
+	"{ ip saddr . tcp dport != { 192.0.2.1 . 82 } drop; }":                           true,
+	"{ ip saddr . tcp dport { 192.0.2.0/24 . 80-90 } drop; }":                        true,
+	"{ iifname . meta l4proto . th dport { eth0 . tcp . 81 } drop; }":                true,
+	"{ iifname . meta l4proto . th dport { eth0 . tcp . 82 } drop; }":                false,
+	"{ meta mark . tcp dport { 0 . 81 } drop; }":                                     true,
+	// kube-proxy rejects in this way what goes to a Service without endpoints.
+	"{ ip daddr . meta l4proto . th dport vmap { 10.96.0.7 . tcp . 81 : drop }; }": false,
+	"{ ip daddr . meta l4proto . th dport vmap { 192.0.2.2 . tcp . 81 : drop }; }": true,
+	"{ meta l4proto . th dport vmap { tcp . 31081 : drop, udp . 81 : drop }; }":    false,
+	"{ meta mark 7 accept; meta l4proto tcp drop; }":                               true,
 	"nft 'table netdev t { chain c { type filter hook ingress device eth0 priority 0; " +
 		"tcp dport 81 drop; }; }'": true,
 	"nft 'table netdev t { chain c { type filter hook ingress device lo priority 0; policy drop; }; }'": false,

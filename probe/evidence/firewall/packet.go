@@ -35,6 +35,11 @@ func (p packet) match(r *Rule) extent {
 }
 
 func (p packet) meets(c *Condition) extent {
+	for i := range c.Parts {
+		if p.meets(&c.Parts[i]) == none {
+			return none
+		}
+	}
 	field, isKnown := p[c.Field]
 	if !isKnown {
 		return undecided

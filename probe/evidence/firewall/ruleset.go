@@ -114,6 +114,8 @@ type Condition struct {
 	IsNegated bool
 	// Set names the set that has the ranges, and Match the match of iptables. Either may be "".
 	Set, Match string
+	// Parts must all hold for a concatenation of fields to match. They can rule it out, but never decide it.
+	Parts []Condition
 }
 
 // Range has the values from Low to High, which are of one length.

@@ -164,7 +164,7 @@ func (o operand) within(isNegated bool, ranges ...firewall.Range) firewall.Condi
 }
 
 func (c *conditionReader) lookUp(data []byte) {
-	o, into := c.loaded[big32(field(data, unix.NFTA_LOOKUP_SREG))], field(data, unix.NFTA_LOOKUP_DREG)
+	register, into := big32(field(data, unix.NFTA_LOOKUP_SREG)), field(data, unix.NFTA_LOOKUP_DREG)
 	var elements []element
 	isKnown := c.elements != nil && big32(into) == unix.NFT_REG_VERDICT
 	set := text(field(data, unix.NFTA_LOOKUP_SET))
@@ -172,7 +172,10 @@ func (c *conditionReader) lookUp(data []byte) {
 		elements, isKnown = c.elements(set)
 	}
 	within := func(isNegated bool, ranges ...firewall.Range) firewall.Condition {
-		condition := o.within(isNegated, ranges...)
+		condition := c.loaded[register].within(isNegated, ranges...)
+		if !isNegated {
+			condition.Parts = c.partsOf(register, ranges)
+		}
 		if !strings.HasPrefix(set, "__") { // as nft names the lists within a rule
 			condition.Set = set
 		}

@@ -43,7 +43,7 @@ type part struct {
 	run  func(*testing.T, *world)
 }
 
-// TestCluster_Sample is the one cluster that CI runs: an installation, one fault and netcheck test.
+// TestCluster_Sample is the shortest test of a cluster: an installation, one fault and netcheck test.
 func TestCluster_Sample(t *testing.T) {
 	w := bringUp(t, cluster.Config{})
 	w.deploy(t)

@@ -56,6 +56,9 @@ func printedInspectionEndsFault(t *testing.T, w *world) {
 // the debugger's pod, and its commands must open both.
 func inspectionPassesClosedKubelet(t *testing.T, w *world) {
 	victim := w.victim(t)
+	// kube-proxy rejects what goes to a Service without endpoints, which the report must not take for this traffic.
+	w.kubectl(t, "create", "service", "nodeport", "empty", "--tcp=80")
+	defer w.kubectl(t, "delete", "service", "empty")
 	nft(t, victim, "chain c { type filter hook input priority 5; th dport { 8472, 10250 } reject; }")
 	defer mend(t, w, victim)
 	step := w.awaitStep(t, causes.Identify, "kubectl debug node/"+victim.Name+" ")
