@@ -216,6 +216,7 @@ remove_installation() {
     if [[ $OWNED =~ (Deployment|DaemonSet|CronJob|ServiceAccount)\ $NS\  ]]; then
         remove '^(Deployment|DaemonSet|CronJob) '
         await_pods
+        remove '^Role ' # a server on a node that is not ready may still run, and would make the lease again
         kubectl -n "$NS" delete --ignore-not-found lease/netchecker-server
         # Deleting the CRD deletes the reports too.
         [[ $OWNED == *" $CRD "* ]] || ! exists crd "$CRD" || kubectl -n "$NS" delete "$CRD" --all --wait=false

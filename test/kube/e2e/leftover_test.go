@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -68,15 +69,14 @@ func purge(t *testing.T, w *world, before []string) {
 	t.Log(out)
 	w.asBefore(t, before)
 	for _, n := range w.Nodes {
-		out, err := n.Exec(t.Context(), "ss", "-Hlntu")
-		if err != nil {
-			t.Error(err)
-		}
-		for line := range strings.Lines(out) {
-			if strings.Contains(line, ":8095 ") || strings.Contains(line, ":8096 ") {
-				t.Errorf("%s: an agent still listens: %s", n.Name, line)
+		// After an outage of the API server, a kubelet takes up to a minute to watch its pods again.
+		await(t, "no agent listens on "+n.Name, func() error {
+			out, err := n.Exec(t.Context(), "ss", "-Hlntu")
+			if strings.Contains(out, ":8095 ") || strings.Contains(out, ":8096 ") {
+				return errors.New(out)
 			}
-		}
+			return err
+		})
 	}
 	if status, body, err := w.get(t.Context(), "/api/v1/ping"); err == nil {
 		t.Errorf("the node port still answers: %d %s", status, body)
