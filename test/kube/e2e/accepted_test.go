@@ -42,9 +42,11 @@ func TestAClusterWithASeparatedNode(t *testing.T) {
 	test.want(0, "")
 	s.namesBlockedTunnel()
 
-	s.setByScript(acceptedList(time.Now().Add(40 * time.Second).Format(time.RFC3339)))
 	s.restartServer() // this server gets no report of the node
 	s.prints("check", 0, "nodes without reports: 1")
+
+	// The kubelet takes up to 90 s to show the server a new list.
+	s.setByScript(acceptedList(time.Now().Add(100 * time.Second).Format(time.RFC3339)))
 	s.prints("findings", 0, ") expired at ")
 	s.prints("check", 2, "failing: ")
 	await(t, "an alert", func() error {
