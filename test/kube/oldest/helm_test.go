@@ -53,7 +53,7 @@ func TestHelm_LeavesAFullNodeItsWorkload(t *testing.T) {
 	}, "serviceaccount/default")
 	c.run(t, "kubectl", "run", "large", "--image=large:v1", "--labels=app=large", `--overrides={"spec": {
 		"nodeName": "node2",
-		"containers": [{"name": "large", "image": "large:v1", "resources": {"requests": {"cpu": "3990m"}}}]}}`)
+		"containers": [{"name": "large", "image": "large:v1", "resources": {"requests": {"cpu": "3999m"}}}]}}`)
 	c.helm(t, "install", "netchecker", current+chart)
 	// The coverage gap quotes these words of the scheduler.
 	await(t, func() (reasons []string) {
