@@ -22,8 +22,8 @@ func (c *conditionReader) partsOf(register uint32, keys []firewall.Range) (parts
 		return nil
 	}
 	length := len(keys[0].Low)
-	isOdd := func(key firewall.Range) bool { return len(key.Low) != length || len(key.High) != length }
-	if slices.ContainsFunc(keys, isOdd) || length <= padded(c.loaded[register].length()) {
+	hasOtherLength := func(key firewall.Range) bool { return len(key.Low) != length || len(key.High) != length }
+	if slices.ContainsFunc(keys, hasOtherLength) || length <= padded(c.loaded[register].length()) {
 		return nil
 	}
 	for at := 0; at < length; {
