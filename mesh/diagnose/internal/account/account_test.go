@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/internal/account"
+	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/worked"
 	"netchecker/mesh/matrix"
@@ -256,6 +257,14 @@ func TestAccount_AFindingThatNeverLastsDelaysTheAlertOnce(t *testing.T) {
 	c.in.Naming = func(*account.Failure) account.Naming { return account.NewlyNamed }
 	c.loses(always, always, probe.CodeTimeout, allKinds...)
 	c.want(soon, alert+account.FindingLasts)
+}
+
+func TestAccount_ASeriesOfFindingsThatNeverLastDelaysTheAlertOnce(t *testing.T) {
+	c := newCluster(t, 3)
+	c.in.Naming = func(*account.Failure) account.Naming { return account.NewlyNamed }
+	const pause = 15 * time.Second // nothing is overdue during one
+	c.loses(pause, 2*pause, probe.CodeTimeout, allKinds...)
+	c.want(soon, alert+account.FindingLasts+debounce.LongestPause+pause)
 }
 
 func TestAccount_ARestartOfTheServerRenewsNoWait(t *testing.T) {

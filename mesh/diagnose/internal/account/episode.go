@@ -23,10 +23,10 @@ type Episode struct {
 	Paused   time.Duration `json:"paused_ns,omitempty"`
 	// HasCounted is set once it has added up to verdictLevel.
 	HasCounted bool `json:"counted,omitempty"`
+	// NewlyNamed is the last round in which it failed, and had a finding that was too young to alert.
+	NewlyNamed time.Time `json:"newly_named,omitzero"`
 	// restored is when a checkpoint gave it to this server, which then waits for the agents' results.
-	restored time.Time
-	// newlyNamed is the last round in which it failed, and had a finding that was too young to alert.
-	newlyNamed    time.Time
+	restored      time.Time
 	mayBeAccepted bool
 	// wasNamed is set if a finding or an excuse stood for it since it last returned.
 	wasNamed bool
@@ -46,7 +46,7 @@ func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
 	e.Failing.Observe(isFailing, now, debounce.Slow)
 	e.Unnamed.Observe(seen.lacksFinding(), now, debounce.Slow)
 	if seen.naming == NewlyNamed {
-		e.newlyNamed = now
+		e.NewlyNamed = now
 	}
 	if isFailing && seen.naming == Named {
 		e.Unnamed.Reset()
@@ -90,18 +90,23 @@ func (e *Episode) isIntermittent() bool { return e.hasReturned() && !e.Latest.Is
 func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmpty() }
 
 // isNewlyNamed reports whether a young finding stood for its last failure.
-func (e *Episode) isNewlyNamed() bool { return e.newlyNamed.Equal(e.Failing.Last) }
+func (e *Episode) isNewlyNamed() bool { return e.NewlyNamed.Equal(e.Failing.Last) }
 
-// isSeries reports whether the episode has returned since its last lasting finding, and is old enough to need an alert.
+// recurs reports whether the episode has returned since its last lasting finding.
+func (e *Episode) recurs() bool { return !e.Unnamed.IsEmpty() && !e.Returned.Before(e.Unnamed.Since) }
+
+// isSeries reports whether the episode recurs, and is old enough to need an alert.
 func (e *Episode) isSeries(wait time.Duration) bool {
-	hasReturned := !e.Unnamed.IsEmpty() && !e.Returned.Before(e.Unnamed.Since)
-	return hasReturned && e.Failing.Observed.Sub(e.Failing.Since) >= wait-FindingLasts
+	return e.recurs() && e.Failing.Observed.Sub(e.Failing.Since) >= wait-FindingLasts
 }
 
 // isOverdue reports whether the episode needs a finding of its own. A new one of the diagnosis gets its time to last.
 func (e *Episode) isOverdue(wait time.Duration) bool {
-	if !e.newlyNamed.Before(e.Unnamed.Since) {
+	if !e.NewlyNamed.Before(e.Unnamed.Since) {
 		wait += FindingLasts
+		if e.recurs() { // the first finding that a series holds open may come a whole pause later
+			wait += debounce.LongestPause
+		}
 	}
 	return e.Unnamed.Holds() && e.Unnamed.Observed.Sub(e.Unnamed.Since) >= wait && e.Unnamed.Level >= findingLevel
 }
