@@ -126,7 +126,7 @@ func mapLacksNode(t *testing.T, w *world) {
 	for _, entry := range []string{address + "/32", network} {
 		w.kubectl(t, "-n", "kube-system", "exec", agent, "--", "cilium-dbg", "bpf", "ipcache", "delete", entry)
 	}
-	says := "a drop in cilium (eBPF)"
+	says := "Cilium's agent or its eBPF programs on either node"
 	fault{finding: "pair_broken", says: says}.awaitFinding(t, w)
 	fault{finding: "pair_broken", says: "prometheus.enabled=true"}.awaitFinding(t, w)
 	w.kubectl(t, "-n", "kube-system", "delete", agent)
