@@ -101,7 +101,8 @@ func reportedFaults() []reported {
 				l := n.Link("flannel.1")
 				l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(n.self), nodeNet().Bits()))
 				n.redirect(nodeNet(), netip.Addr{}, "flannel.1")
-			})}, plane{reads: flannelVXLAN}, causes.RouteWrong, "is \"dev flannel.1\" (expected: \"dev eth0"},
+			})}, plane{reads: flannelVXLAN}, causes.RouteWrong,
+			`is "dev flannel.1" (working route to 192.0.2.1 on node2: "dev eth0`},
 		{planeFault{name: "bluefin 664: a card spoils what a node forwards in large segments",
 			path: func(from, to place) (effect, bool) {
 				return stalled, forwardingHit(sick, from, to)

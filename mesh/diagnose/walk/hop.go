@@ -77,7 +77,7 @@ type Hop struct {
 	by  string
 	// problem classes what is broken, for those who name causes.
 	problem Problem
-	// example is the healthy hop that Expected was taken from, such as "node1: route to 10.244.2.2".
+	// example is the healthy hop that Expected was taken from, such as "route to 10.244.2.2 on node1".
 	example string
 }
 
@@ -91,6 +91,14 @@ type led struct {
 // Example says which healthy hop has the expected value; "" where it is expected of this very hop. Another node has
 // other interfaces and next hops.
 func (h *Hop) Example() string { return h.example }
+
+// ExpectedWithExample is Expected as people may read it, who would else copy the next hop of another path.
+func (h *Hop) ExpectedWithExample() string {
+	if h.example == "" {
+		return h.Expected
+	}
+	return h.Expected + " (" + h.example + ")"
+}
 
 // Problem says in what way a hop is broken.
 type Problem uint8
@@ -255,7 +263,7 @@ func hopsNamed(name string, all ...[]Hop) (list []Hop) {
 }
 
 func (h Hop) isBroken() bool { return h.State == Broken }
-func (h Hop) label() string  { return h.Node + ": " + h.Fact }
+func (h Hop) label() string  { return h.Fact + " on " + h.Node }
 
 // usual is what a healthy way has in the hop's place, and which way that is.
 func (h *Hop) usual(list []Hop) (value, example string) {

@@ -188,6 +188,7 @@ func (d *diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 		switch {
 		case f.broken != nil && h.Name == f.broken.Name:
 			*h = *f.broken
+			h.Expected = h.ExpectedWithExample()
 		case b.first == b.last && d.isDroppedAt(h):
 			fact := d.Result.Facts[0]
 			h.State, h.Fact, h.Value, h.Expected = walk.Broken, fact.Fact, fact.Value, fact.Expected

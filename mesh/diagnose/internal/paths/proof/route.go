@@ -94,7 +94,7 @@ var routeRules = []Rule{
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atPods | atPair,
-		Eval:  brokenAt{at: []string{walk.SourcePod}, side: ownSide}.by(walk.WrongWay, walk.WrongTable),
+		Eval:  brokenAt{at: []string{walk.SourcePod}, side: ownSide}.astray(walk.WrongWay, walk.WrongTable),
 		Title: "The agent's pod on {node} sends by a wrong interface", Detail: strayDetail,
 	},
 	{
@@ -132,7 +132,22 @@ var routeRules = []Rule{
 	},
 }
 
-const strayDetail = "The {what} is \"{got}\" (expected: \"{want}\")."
+const strayDetail = "The {what} is \"{got}\" ({reference}: \"{want}\")."
+
+// astray is by for strayDetail, which says whose route it compares with: that one may have another next hop.
+func (b brokenAt) astray(problem walk.Problem, others ...walk.Problem) func(*Input) *Result {
+	return func(in *Input) *Result {
+		v := b.by(problem, others...)(in)
+		if v == nil {
+			return nil
+		}
+		v.Args.Reference = "expected"
+		if example := in.broken.Example(); example != "" {
+			v.Args.Reference = "working " + example
+		}
+		return v
+	}
+}
 
 // withoutRoute is by(walk.NoRoute), unless the node has the route and the look-up failed for the source address.
 func (b brokenAt) withoutRoute() func(*Input) *Result {
@@ -163,7 +178,7 @@ func (in *Input) isSourceUnrouted(h *brokenHop) bool {
 
 // routeAstray looks for a route that leads elsewhere than on healthy nodes.
 func routeAstray(in *Input) *Result {
-	v := brokenAt{}.by(walk.WrongWay)(in)
+	v := brokenAt{}.astray(walk.WrongWay)(in)
 	if v == nil {
 		return nil
 	}

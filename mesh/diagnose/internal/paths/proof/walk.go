@@ -353,10 +353,7 @@ func (in *Input) isOutward(d direction) bool {
 }
 
 func (in *Input) hopResult(h *brokenHop) *Result {
-	expected := cmp.Or(h.Expected, "as on healthy nodes")
-	if example := h.Example(); example != "" {
-		expected += " (" + example + ")"
-	}
+	expected := cmp.Or(h.ExpectedWithExample(), "as on healthy nodes")
 	fact := causes.Fact{Node: h.Node, Fact: h.Fact, Value: h.Value, Expected: expected, IsInPod: h.IsInPod()}
 	v := in.shown(in.Node, fact)
 	v.At = h.Layer()
