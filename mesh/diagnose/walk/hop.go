@@ -92,7 +92,8 @@ type led struct {
 // other interfaces and next hops.
 func (h *Hop) Example() string { return h.example }
 
-// ExpectedWithExample is Expected as people may read it, who would else copy the next hop of another path.
+// ExpectedWithExample returns Expected with the healthy hop that it comes from, so that nobody copies the next hop of
+// another path.
 func (h *Hop) ExpectedWithExample() string {
 	if h.example == "" {
 		return h.Expected

@@ -134,7 +134,8 @@ var routeRules = []Rule{
 
 const strayDetail = "The {what} is \"{got}\" ({reference}: \"{want}\")."
 
-// astray is by for strayDetail, which says whose route it compares with: that one may have another next hop.
+// astray is like brokenAt.by, and also sets the {reference} of strayDetail. That names the healthy route of the
+// comparison, since its next hop may be wrong for the broken one.
 func (b brokenAt) astray(problem walk.Problem, others ...walk.Problem) func(*Input) *Result {
 	return func(in *Input) *Result {
 		v := b.by(problem, others...)(in)
