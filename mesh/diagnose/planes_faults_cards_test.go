@@ -148,18 +148,20 @@ func cardScenes() []planeScenes {
 				}), untrue: []string{"is on no bridge"}},
 		}},
 		{plane{name: "flannel, a card sends nothing", reads: flannelVXLAN}, []planeFault{
-			{name: "so that nobody answers", path: func(from, to place) (effect, bool) {
-				return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-			}, change: atSick(func(n *node) {
+			{name: "so that nobody answers", path: sendsNothing, change: atSick(func(n *node) {
 				for i := range n.Neighbors {
 					n.Neighbors[i].State = evidence.NeighborFailed
 				}
 			}), untrue: []string{"Check what filters ARP"}},
 		}},
+		{plane{name: "flannel, other nodes not yet read", reads: flannelVXLAN}, []planeFault{
+			{name: "docker0 covers their addresses", path: sendsNothing, change: aloneRead(dockerOverNodes),
+				untrue: []string{"ARP requests"}, says: []string{"docker0 on node3 overlaps the node network"}},
+			{name: "a route to them names a gateway that does not exist", path: sendsNothing,
+				change: aloneRead(deadGateway), untrue: []string{"ARP requests"}, says: []string{"192.0.2.0/25 via"}},
+		}},
 		{plane{name: "flannel, a bridge for virtual machines", reads: flannelVXLAN}, []planeFault{
-			{name: "it takes a node's card and not its address", path: func(from, to place) (effect, bool) {
-				return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-			}, change: atSick(func(n *node) {
+			{name: "it takes a node's card and not its address", path: sendsNothing, change: atSick(func(n *node) {
 				n.link("br0", "bridge", 1500)
 				n.Link(uplink).Master = "br0"
 				n.peers(func(m int) { n.unresolved(n.host(m)) })
@@ -216,4 +218,35 @@ func cardScenes() []planeScenes {
 			}), says: []string{"sysctl -w net.ipv4.conf.default.forwarding=1"}},
 		}},
 	}
+}
+
+func sendsNothing(from, to place) (effect, bool) {
+	return dies(from.node == sick, to.node == sick), touches(from, to, sick)
+}
+
+// aloneRead changes the sick node, and leaves no other to compare it with.
+func aloneRead(change func(*node)) func(*node) {
+	return func(n *node) {
+		if n.self == sick {
+			change(n)
+			return
+		}
+		*n.Snapshot = evidence.Snapshot{Missing: []evidence.Missing{{Part: "links"}, {Part: "routes"}, {Part: "rules"}}}
+	}
+}
+
+func dockerOverNodes(n *node) {
+	n.link("docker0", "bridge", 1500, netip.MustParsePrefix("192.0.2.126/25"))
+	n.route(netip.MustParsePrefix("192.0.2.0/25"), netip.Addr{}, "docker0").Proto = byKernel
+	n.peers(func(m int) {
+		n.neighbor(n.host(m), evidence.MAC{}, "docker0")
+		n.unresolved(n.host(m))
+	})
+}
+
+func deadGateway(n *node) {
+	gateway := netip.MustParseAddr("192.0.2.200")
+	n.route(netip.MustParsePrefix("192.0.2.0/25"), gateway, uplink)
+	n.neighbor(gateway, evidence.MAC{}, uplink)
+	n.unresolved(gateway)
 }

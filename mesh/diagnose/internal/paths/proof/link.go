@@ -55,11 +55,6 @@ var linkRules = []Rule{
 			"node that went down for several seconds.",
 	},
 	{
-		Cause: causes.NeighborUnresolved, Symptoms: atNodeCut, Eval: requestsUnanswered,
-		Title:  "ARP requests of {node} are not answered",
-		Detail: "{node} receives packets of other nodes, but they receive none of its own ({what}: {got}).",
-	},
-	{
 		Cause: causes.NICDown, Symptoms: atNodeCut | atNodeIngress, Eval: nicGone,
 		Title:  "Interface {device} of {node} is gone",
 		Detail: "{device} had the node's address before the fault. {found}",
@@ -77,6 +72,15 @@ var linkRules = []Rule{
 	{
 		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: onDevices(onPath&^onTunnel, macChanged),
 		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
+	},
+}
+
+// unansweredRules follow those about addresses and routes, since nobody answers ARP where a wrong one leads.
+var unansweredRules = []Rule{
+	{
+		Cause: causes.NeighborUnresolved, Symptoms: atNodeCut, Eval: requestsUnanswered,
+		Title:  "ARP requests of {node} are not answered",
+		Detail: "{node} receives packets of other nodes, but they receive none of its own ({what}: {got}).",
 	},
 }
 
@@ -323,7 +327,7 @@ func neighborUnresolved(in *Input) *Result {
 
 // requestsUnanswered looks for a node that receives packets but resolves no neighbour.
 func requestsUnanswered(in *Input) *Result {
-	if in.Lost != locate.OutOnly || netmaskWrong(in) != nil { // it asks for what is behind a router
+	if in.Lost != locate.OutOnly {
 		return nil
 	}
 	return brokenAt{at: []string{walk.OuterRoute}, side: ownSide}.by(walk.NoNeighbor)(in)

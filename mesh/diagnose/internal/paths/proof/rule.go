@@ -19,9 +19,9 @@ type Rule = rules.Rule[*Input, Result]
 // tables have the rules that read evidence, in the order of evaluation. Causes that break more come first.
 var tables = [][]Rule{
 	settingRules, bondRules, linkRules, addressRules, overlapRules, limitRules, ipsecRules, policyRoutingRules,
-	podRules, bgpRules, tunnelAddressRules, tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules,
-	qualityRules, policyRules, cniRules, sendingRules, changeRules, natRules, unresolvedRules, wireGuardRules,
-	firewallRules, networkRules, remainingRules,
+	podRules, bgpRules, tunnelAddressRules, tunnelRules, nextHopRules, routeRules, changedRouteRules,
+	unansweredRules, mtuRules, qualityRules, policyRules, cniRules, sendingRules, changeRules, natRules,
+	unresolvedRules, wireGuardRules, firewallRules, networkRules, remainingRules,
 }
 
 // Tables returns all rules, for tests.
