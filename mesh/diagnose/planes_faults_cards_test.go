@@ -160,6 +160,10 @@ func cardScenes() []planeScenes {
 			{name: "a route to them names a gateway that does not exist", path: sendsNothing,
 				change: aloneRead(deadGateway), untrue: []string{"ARP requests"}, says: []string{"192.0.2.0/25 via"}},
 		}},
+		{plane{name: "flannel, tunnels on a second card", reads: flannelVXLAN.with(tunnelsOnSecondCard)}, []planeFault{
+			{name: "their port is closed at a node", path: overlayIn,
+				says: []string{"host 10.0.1.3 and host 10.0.1.1 and udp port 8472"}, untrue: []string{"host 192.0.2."}},
+		}},
 		{plane{name: "flannel, a bridge for virtual machines", reads: flannelVXLAN}, []planeFault{
 			{name: "it takes a node's card and not its address", path: sendsNothing, change: atSick(func(n *node) {
 				n.link("br0", "bridge", 1500)
@@ -249,4 +253,17 @@ func deadGateway(n *node) {
 	n.route(netip.MustParsePrefix("192.0.2.0/25"), gateway, uplink)
 	n.neighbor(gateway, evidence.MAC{}, uplink)
 	n.unresolved(gateway)
+}
+
+// tunnelsOnSecondCard is flannel with --iface eth1.
+func tunnelsOnSecondCard(n *node) {
+	n.secondLink("eth1", "")
+	n.Link("flannel.1").VXLAN.Local = storageAddr(n.self)
+	n.peers(func(m int) {
+		for i := range n.FDB {
+			if n.FDB[i].Dst == n.host(m) {
+				n.FDB[i].Dst = storageAddr(m)
+			}
+		}
+	})
 }

@@ -3,6 +3,7 @@ package proof
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -53,7 +54,9 @@ type Context struct {
 	// Uplink is the device by which the example reaches other nodes, or "".
 	Uplink string
 	// Transport carries the lost packets between nodes.
-	Transport  evidence.Transport
+	Transport evidence.Transport
+	// TunnelEnd returns the address of a node to which Tunnel sends a peer's packets; the zero Addr if that is unknown.
+	TunnelEnd  func(node, peer int) netip.Addr
 	Forwarder  dataplane.Forwarder
 	RunsCalico bool
 	// LacksDropCounters is set if Cilium's metrics are off and might prove the cause.
@@ -153,13 +156,25 @@ func (d *diagnosis) context() Context {
 	}
 	return Context{
 		Example: example, Tunnel: d.tunnel, TunnelKind: d.linkKind(example, d.tunnel),
-		Transport: cmp.Or(d.Result.transport, d.outermostTransport(example)),
+		Transport: cmp.Or(d.Result.transport, d.outermostTransport(example)), TunnelEnd: d.tunnelEndOf,
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
 		Uplink: uplink, IsUnshaped: d.isUnshaped(), Advice: d.advice(),
 		HasNeverWorked: d.Scope == locate.ScopeCluster && d.HostBaseline(example) == nil,
 	}
+}
+
+// tunnelEndOf is Context.TunnelEnd. An address of a tunnel itself is only the next hop inside it.
+func (in *Input) tunnelEndOf(node, peer int) netip.Addr {
+	if node == none || peer == none {
+		return netip.Addr{}
+	}
+	end := nodeTowards(in.Host(peer), in.Addr(node, mesh.Pod))
+	if l := in.Holder(node, end); l == nil || l.IsTunnel() {
+		return netip.Addr{}
+	}
+	return end
 }
 
 // linkKind returns the kind of a device on a node or else on healthy ones; "" if that is not known.

@@ -76,7 +76,7 @@ func (w *writer) probeFilter(p path) remedy.Value {
 		if t.Protocol == evidence.ProtocolUDP && t.Port != 0 {
 			outer = remedy.Words("udp port %s", remedy.Number(t.Port))
 		}
-		return remedy.Words("host %s and host %s and %s", w.outerAddr(p.from), w.outerAddr(p.to), outer)
+		return remedy.Words("host %s and host %s and %s", w.outerAddr(p.from, p.to), w.outerAddr(p.to, p.from), outer)
 	}
 	probes := remedy.Words("port %s", remedy.Number(w.Pattern.ProbePort()))
 	switch {
@@ -97,13 +97,18 @@ func (w *writer) probeFilter(p path) remedy.Value {
 	return remedy.Words("host %s and host %s and %s", to, remedy.Addr(from), probes)
 }
 
-// outerAddr returns the address of a node in the family of its tunnel's packets.
-func (w *writer) outerAddr(n int) remedy.Value {
+// outerAddr returns the address that a node has in the tunnel's packets from a peer. The tunnel may end at another card
+// than host paths do, whose address is only the default.
+func (w *writer) outerAddr(n, peer int) remedy.Value {
+	t := w.context.Transport
+	if end := w.context.TunnelEnd(n, peer); end.IsValid() && t.Dev == w.context.Tunnel && end.Is6() == t.IsIPv6 {
+		return remedy.Addr(end)
+	}
 	i, isKnown := w.View.Find(mesh.Key{Node: w.name(n), Network: mesh.Host})
 	switch {
 	case !isKnown:
 		return remedy.Value{}
-	case w.context.Transport.IsIPv6:
+	case t.IsIPv6:
 		return remedy.Addr(w.View.Agent(i).IPv6)
 	}
 	return remedy.Addr(w.View.Agent(i).IPv4)
