@@ -191,9 +191,7 @@ func TestRules_AwaitABusyAgentOfTheSuspect(t *testing.T) {
 func TestRules_ConcludeAFilterOnlyFromDropsOfTheProbes(t *testing.T) {
 	for _, isFilter := range []bool{false, true} {
 		w := settledWorld(t, 5)
-		cut := fault{path: func(from, to place) (effect, bool) {
-			return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-		}}
+		cut := fault{path: nodeOutward}
 		if isFilter {
 			cut.evidence = countsUnsent(place{sick, mesh.Host})
 		} else {

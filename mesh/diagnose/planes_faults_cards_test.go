@@ -148,24 +148,25 @@ func cardScenes() []planeScenes {
 				}), untrue: []string{"is on no bridge"}},
 		}},
 		{plane{name: "flannel, a card sends nothing", reads: flannelVXLAN}, []planeFault{
-			{name: "so that nobody answers", path: sendsNothing, change: atSick(func(n *node) {
+			{name: "so that nobody answers", path: nodeOutward, change: atSick(func(n *node) {
 				for i := range n.Neighbors {
 					n.Neighbors[i].State = evidence.NeighborFailed
 				}
 			}), untrue: []string{"Check what filters ARP"}},
 		}},
 		{plane{name: "flannel, other nodes not yet read", reads: flannelVXLAN}, []planeFault{
-			{name: "docker0 covers their addresses", path: sendsNothing, change: aloneRead(dockerOverNodes),
+			{name: "docker0 covers their addresses", path: nodeOutward, change: withoutPeerEvidence(dockerOverNodes),
 				untrue: []string{"ARP requests"}, says: []string{"docker0 on node3 overlaps the node network"}},
-			{name: "a route to them names a gateway that does not exist", path: sendsNothing,
-				change: aloneRead(deadGateway), untrue: []string{"ARP requests"}, says: []string{"192.0.2.0/25 via"}},
+			{name: "a route to them names a gateway that does not exist", path: nodeOutward,
+				change: withoutPeerEvidence(deadGateway),
+				untrue: []string{"ARP requests"}, says: []string{"192.0.2.0/25 via"}},
 		}},
 		{plane{name: "flannel, tunnels on a second card", reads: flannelVXLAN.with(tunnelsOnSecondCard)}, []planeFault{
 			{name: "their port is closed at a node", path: overlayIn,
 				says: []string{"host 10.0.1.3 and host 10.0.1.1 and udp port 8472"}, untrue: []string{"host 192.0.2."}},
 		}},
 		{plane{name: "flannel, a bridge for virtual machines", reads: flannelVXLAN}, []planeFault{
-			{name: "it takes a node's card and not its address", path: sendsNothing, change: atSick(func(n *node) {
+			{name: "it takes a node's card and not its address", path: nodeOutward, change: atSick(func(n *node) {
 				n.link("br0", "bridge", 1500)
 				n.Link(uplink).Master = "br0"
 				n.peers(func(m int) { n.unresolved(n.host(m)) })
@@ -224,12 +225,8 @@ func cardScenes() []planeScenes {
 	}
 }
 
-func sendsNothing(from, to place) (effect, bool) {
-	return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-}
-
-// aloneRead changes the sick node, and leaves no other to compare it with.
-func aloneRead(change func(*node)) func(*node) {
+// withoutPeerEvidence changes the sick node, and leaves no other to compare it with.
+func withoutPeerEvidence(change func(*node)) func(*node) {
 	return func(n *node) {
 		if n.self == sick {
 			change(n)

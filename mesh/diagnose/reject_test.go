@@ -223,9 +223,7 @@ func TestFirewall_InspectsAPeerForTheAddressThatItDrops(t *testing.T) {
 	t.Parallel()
 	w := settledWorld(t, 5)
 	w.inject(fault{
-		path: func(from, to place) (effect, bool) {
-			return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-		},
+		path: nodeOutward,
 		evidence: func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host && at.node != sick {
 				vanish(s, 400)
