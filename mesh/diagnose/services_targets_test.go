@@ -221,6 +221,45 @@ func TestServices_NTPFindingWaitsForAllAgents(t *testing.T) {
 	}
 }
 
+// Beside a stray loss, the first agent that notices an outage looks like one that loses requests. Where the others ask
+// only every half minute, it stays alone for as long.
+func TestServices_FirstAgentInAnOutageIsNotCalledLossy(t *testing.T) {
+	first, unlucky := place{1, mesh.Pod}, place{0, mesh.Host}
+	for _, target := range []probe.Service{
+		{Name: "time", Kind: probe.ServiceNTP, Address: "192.0.2.1:123"},
+		{Name: "outside-registry", Kind: probe.ServiceTCP, Address: "198.51.100.7:443"},
+	} {
+		t.Run(target.Name, func(t *testing.T) {
+			w := newWorld(t, 3, nil)
+			w.services, w.asked = true, append(slices.Clone(onePod), target)
+			w.start()
+			w.inject(fault{service: func(at place, s *probe.Service) {
+				switch {
+				case s.Name != target.Name:
+				case at == first:
+					fails(s, probe.CodeTimeout, "")
+					s.Loss = probe.LossOf(3, 6)
+				case at == unlucky:
+					s.Loss = probe.LossOf(1, 4)
+				}
+			}})
+			if early := w.run(probe.OutsideInterval); len(early) > 0 {
+				t.Errorf("found %s", early[0].Summary)
+			}
+			w.inject(who(everybody).fails(target.Name, probe.CodeTimeout, ""))
+			w.run(time.Minute)
+			for _, f := range w.seen {
+				if f.Title != "Requests to "+target.Name+" fail from all nodes" {
+					t.Errorf("found %s", f.Summary)
+				}
+			}
+			if len(w.seen) == 0 {
+				t.Error("no finding")
+			}
+		})
+	}
+}
+
 func TestATargetThatIsBackIsNoLongerNamed(t *testing.T) {
 	w := newWorld(t, 5, nil)
 	w.services, w.asked = true, outside

@@ -111,15 +111,20 @@ func (p *endpoint) confirmation() time.Duration {
 // untilLossLasts is over once the counts show the loss. Without these it waits until agents would have seen the end of
 // a short outage, which takes six good answers; longer on most nodes, since a server may be busy for a while.
 func untilLossLasts(in *input) time.Duration {
-	const onSome, onMost, perNode = 14 * time.Second, 45 * time.Second, 70 * time.Millisecond
-	d := onSome
+	const probes, onMost, perNode = 7, 45 * time.Second, 70 * time.Millisecond
 	switch {
 	case in.counted != nil:
 		return 0
 	case !in.isLossOnly:
 		return untilConfirmed(in)
-	case in.isWhole:
-		d = onMost
 	}
-	return max(d, time.Duration(in.service.clientNodes)*perNode)
+	var intervals []time.Duration
+	for _, p := range in.results {
+		intervals = append(intervals, in.interval(p.target))
+	}
+	d := max(probes*slices.Min(intervals), time.Duration(in.service.clientNodes)*perNode)
+	if in.isWhole {
+		d = max(d, onMost)
+	}
+	return d
 }
