@@ -260,6 +260,36 @@ func TestServices_FirstAgentInAnOutageIsNotCalledLossy(t *testing.T) {
 	}
 }
 
+// Agents notice an outage one after the other, and its repair too. Neither is a pattern, nor are both together.
+func TestServices_CauseOutlastsAGradualRecovery(t *testing.T) {
+	// These are the seconds of the interval at which the six agents ask.
+	for _, turns := range [][]time.Duration{{2, 7, 28, 31, 3, 21}, {24, 13, 7, 5, 31, 28}} {
+		w := newWorld(t, 3, nil)
+		w.services, w.asked = true, ofOthers
+		w.start()
+		repaired := w.now.Add(time.Hour)
+		hasFailed := who(func(at place) bool {
+			first := w.since.Add(turns[at.node+3*int(at.network)] * time.Second)
+			last := first.Add(w.now.Sub(first).Truncate(probe.OutsideInterval))
+			return !w.now.Before(first) && last.Before(repaired)
+		})
+		w.inject(hasFailed.fails("outside-dns", probe.CodeBadAnswer, "servfail"))
+		for len(w.seen) == 0 && w.now.Before(repaired) {
+			w.run(time.Second)
+		}
+		w.run(2 * time.Second)
+		repaired = w.now
+		if open := w.run(time.Minute); len(open) > 0 || len(w.seen) == 0 {
+			t.Errorf("turns %d: %d findings, of which %d stay open", turns, len(w.seen), len(open))
+		}
+		for _, f := range w.seen {
+			if f.Cause != causes.DNSForwardingFails {
+				t.Errorf("turns %d: found %s", turns, f.Summary)
+			}
+		}
+	}
+}
+
 func TestATargetThatIsBackIsNoLongerNamed(t *testing.T) {
 	w := newWorld(t, 5, nil)
 	w.services, w.asked = true, outside

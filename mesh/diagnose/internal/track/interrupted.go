@@ -25,10 +25,17 @@ func (t *Tracker) interrupt(a *alert) {
 func (t *Tracker) drainInterrupted() {
 	for key, a := range t.interrupted {
 		a.observed.Observe(false, t.now, debounce.Slow)
-		if a.observed.IsEmpty() {
+		if a.observed.IsEmpty() || t.wasOnset(a) {
 			delete(t.interrupted, key)
 		}
 	}
+}
+
+// wasOnset reports whether an alert about requests was only the beginning of a fault that now has a finding. Agents
+// notice the repair one by one too, and the two times must not add up.
+func (t *Tracker) wasOnset(a *alert) bool {
+	hasFiredSince := func(in *incident) bool { return in.isFiring() && in.alert.entered.After(a.seen) }
+	return len(a.Results) > 0 && t.closest(&a.Candidate, hasFiredSince).relation >= stage
 }
 
 // newAlert returns a pending one, which continues the debounce of the same fault's last one. Paths that fail in no
