@@ -132,6 +132,12 @@ func TestTheWayOutIsToldFromTheTargets(t *testing.T) {
 		{name: "whose names are not resolved", asked: outside,
 			faults: []fault{all.fails("registry login", probe.CodeLookup, "no such host")},
 			says:   "The name of login and registry is not resolved"},
+		{name: "whose names one node does not resolve", asked: outside,
+			faults: []fault{third.fails("registry login", probe.CodeLookup, "no such host")},
+			says:   "Likely causes include a failing upstream DNS server and another resolver configuration on node3."},
+		{name: "whose name the pods of one node do not resolve in time", asked: outside,
+			faults: []fault{podsOfThird.fails("registry", probe.CodeLookup, "i/o timeout")},
+			says:   "The name of registry is not resolved for pods on node3."},
 		{name: "whose names nobody resolves, since DNS is dead", asked: outside, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("registry login", probe.CodeLookup, "i/o timeout")},
 			cause: causes.DNSServerDown, says: "DNS is probably down"},

@@ -19,6 +19,8 @@ var (
 		"The last router that answers, one that healthy nodes do not use, or a pmtu that falls.")
 	CheckName = checkAt(Node, "Resolve the name.", "dig +time=3 +tries=1 +noall +comments +answer {address}",
 		"NXDOMAIN: this server does not know the name. SERVFAIL or a timeout: it or the way to it fails.")
+	CheckResolver = checkAt(Node, "Read the resolver's configuration.", "grep -v '^#' /etc/resolv.conf",
+		"A name server or search domain that healthy nodes do not have.")
 	CheckClock = checkAt(Node, "Read the clock.", "date -u", "A wrong time, at which certificates are not valid.")
 
 	CheckEndpoints = either(checkAt(Kubectl, "Show the Service.",

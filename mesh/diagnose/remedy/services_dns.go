@@ -15,8 +15,6 @@ var (
 		"The status and the query time. The server's log has the reason.")
 	checkDNSListener = checkAt(Node, "See what listens for DNS.", "ss -lntup sport = :53",
 		"The cache, at {address|its address}, for both UDP and TCP.")
-	checkSearchList = checkAt(Node, "Read the resolver's configuration.", "grep -v '^#' /etc/resolv.conf",
-		"A name server or search domain that healthy nodes do not have.")
 )
 
 var dnsRemedies = []*Remedy{
@@ -93,7 +91,7 @@ var (
 	}
 	CompareResolvers = &Remedy{
 		Kinds: ofKinds(causes.DNSFailing), When: "If only the name server in resolv.conf fails",
-		Steps: []Step{checkSearchList, checkAt(Kubectl, "Read the kubelet's clusterDNS.",
+		Steps: []Step{CheckResolver, checkAt(Kubectl, "Read the kubelet's clusterDNS.",
 			`kubectl get --raw /api/v1/nodes/{node}/proxy/configz | grep -o '"clusterDNS":[^]]*]'`,
 			"An address that is neither the DNS Service nor a cache on the node.")},
 	}

@@ -41,7 +41,8 @@ var (
 		Text: "missing masquerading (kube-proxy's cluster CIDR)", Cause: causes.MasqueradeMissing,
 		Step: remedy.CheckHostMasquerading,
 	}
-	deadServer = message.Possible{Text: "a dead or overloaded [[pod||server]]", Step: remedy.CheckBackend}
+	deadServer      = message.Possible{Text: "a dead or overloaded [[pod||server]]", Step: remedy.CheckBackend}
+	failingUpstream = message.Possible{Text: "a failing upstream DNS server", Step: remedy.CheckName}
 )
 
 func possible(list ...message.Possible) []message.Possible { return list }
@@ -145,10 +146,9 @@ var serverRules = []rule{
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeLookup)),
-		Title: "The name of {service} is not resolved",
-		Possible: possible(message.Possible{Text: "a misspelt name", Step: remedy.CheckName},
-			message.Possible{Text: "a failing upstream DNS server", Step: remedy.CheckName}),
-		For: withoutCause, Longer: ofFailure,
+		Title:    "The name of {service} is not resolved",
+		Possible: possible(message.Possible{Text: "a misspelt name", Step: remedy.CheckName}, failingUpstream),
+		For:      withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeHung)),
@@ -355,6 +355,13 @@ var otherRules = []rule{
 		Title: "{service} answers {clients} with errors",
 		Possible: possible(message.Possible{Text: "a wrong clock", Step: remedy.CheckClock},
 			message.Possible{Text: "a proxy on the way", Step: remedy.CheckServiceHops}),
+		For: withoutCause, Longer: ofFailure,
+	},
+	{
+		Symptoms: unspecific, Eval: when(failsWith(probe.CodeLookup)),
+		Title: "The name of {service} is not resolved for {clients}",
+		Possible: possible(failingUpstream,
+			message.Possible{Text: "another resolver configuration on {nodes}", Step: remedy.CheckResolver}),
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
