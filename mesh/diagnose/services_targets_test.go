@@ -266,7 +266,23 @@ func TestServices_FirstAgentInAnOutageIsNotCalledLossy(t *testing.T) {
 	}
 }
 
-// Agents notice an outage one after the other, and its repair too. Neither is a pattern, nor are both together.
+func TestServices_LastingLossOfASeldomAskedTargetGetsOneFinding(t *testing.T) {
+	w := newWorld(t, 5, nil)
+	w.services, w.asked = true, ofOthers
+	w.start()
+	w.inject(who(thirdNode).loses("outside-registry"))
+	if open := w.run(5 * time.Minute); len(open) == 0 {
+		t.Error("no finding")
+	}
+	for _, f := range w.seen {
+		if f.Title != "50 % of requests to outside-registry fail from node3" {
+			t.Errorf("found %s", f.Summary)
+		}
+	}
+}
+
+// Agents notice an outage one after the other, and its repair too. The first and the last ones get no finding of their
+// own.
 func TestServices_CauseOutlastsAGradualRecovery(t *testing.T) {
 	// These are the seconds of the interval at which the six agents ask.
 	for _, turns := range [][]time.Duration{{2, 7, 28, 31, 3, 21}, {24, 13, 7, 5, 31, 28}} {

@@ -24,8 +24,8 @@ import (
 const (
 	// A failure changes the verdict after verdictAfter, if it has added up to verdictLevel.
 	verdictAfter, verdictLevel = 30 * time.Second, 4 * time.Second
-	// It needs a finding after findingAfter without one, if it has added up to findingLevel.
-	findingAfter, findingLevel = 2 * time.Minute, 12 * time.Second
+	// FindingAfter is how long it may go without a finding, if it has added up to findingLevel.
+	FindingAfter, findingLevel = 2 * time.Minute, 12 * time.Second
 	// FindingLasts is how long a finding must stay open for a scrape, a rule and Alertmanager to page someone.
 	FindingLasts = 45 * time.Second
 	// leastPause tells a failure that returns from one that a round has missed.
@@ -288,7 +288,7 @@ func (a *Account) leftovers(v *matrix.View) (list []Leftover) {
 		}
 	}
 	for topic, episodes := range byTopic {
-		wait := findingAfter
+		wait := FindingAfter
 		if topic.Sort <= Agents { // a large mesh probes its last paths again minutes after a repair
 			wait = max(wait, 3*v.Turn())
 		}

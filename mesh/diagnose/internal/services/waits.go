@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/probe"
@@ -109,9 +110,10 @@ func (p *endpoint) confirmation() time.Duration {
 }
 
 // untilLossLasts is over once the counts show the loss. Without these it waits until agents would have seen the end of
-// a short outage, which takes six good answers; longer on most nodes, since a server may be busy for a while.
+// a short outage, which takes six good answers; longer on most nodes, since a server may be busy for a while. It
+// ends before the loss would be reported as unexplained.
 func untilLossLasts(in *input) time.Duration {
-	const probes, onMost, perNode = 7, 45 * time.Second, 70 * time.Millisecond
+	const probes, onMost, longest = 7, 45 * time.Second, account.FindingAfter - 10*time.Second
 	switch {
 	case in.counted != nil:
 		return 0
@@ -122,7 +124,7 @@ func untilLossLasts(in *input) time.Duration {
 	for _, p := range in.results {
 		intervals = append(intervals, in.interval(p.target))
 	}
-	d := max(probes*slices.Min(intervals), time.Duration(in.service.clientNodes)*perNode)
+	d := min(probes*slices.Min(intervals), longest)
 	if in.isWhole {
 		d = max(d, onMost)
 	}
