@@ -112,17 +112,23 @@ func (e *Evaluator) idOf(r report) finding.ResultID {
 	return finding.ResultID{Agent: e.View.Agent(r.agent).Key, Name: r.Name}
 }
 
+// Agents probe less often in a large mesh. Each node adds at most this to the interval, with one agent or two.
+const (
+	intervalPerNode          = 10 * time.Millisecond
+	handshakeIntervalPerNode = 40 * time.Millisecond
+)
+
 // interval returns an upper bound of the time between an agent's probes of a target that fails.
 func (e *Evaluator) interval(t target) time.Duration {
 	const least = 2 * time.Second
-	perAgent := probeAgePerAgent
+	perNode := intervalPerNode
 	switch {
 	case t.isOutside(), t.Kind == probe.ServiceNTP:
 		return probe.OutsideInterval
 	case t.Kind == probe.ServiceTLS:
-		perAgent = perHandshake
+		perNode = handshakeIntervalPerNode
 	}
-	return max(least, time.Duration(e.View.Len())*perAgent)
+	return max(least, time.Duration(e.Standings.NodeCount)*perNode)
 }
 
 // resultsOf returns the results of a row for some endpoints.

@@ -25,8 +25,6 @@ import (
 const (
 	// proxySync covers the time in which the proxies of all nodes learn of a new endpoint.
 	proxySync = 5 * time.Second
-	// probeAgePerAgent covers the interval between probes, which grows with the mesh: a result may be that old.
-	probeAgePerAgent = 5 * time.Millisecond
 	// untilAllRecover is how much later than the server's Service address its NodePorts may work again.
 	untilAllRecover = 20 * time.Second
 	// nodePortSettles is how many holds a new agent gets to learn the port and its neighbours, and to report on them.
@@ -212,7 +210,7 @@ func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResu
 
 // nodePortHold is how long a port must fail to be reported.
 func (r *nodePortRound) nodePortHold() time.Duration {
-	return proxySync + time.Duration(r.View.Len())*probeAgePerAgent
+	return proxySync + time.Duration(r.Standings.NodeCount)*intervalPerNode
 }
 
 // collectNodePorts matches each node's probe of its own NodePort with those of other nodes, by address.

@@ -5,8 +5,11 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	probes "netchecker/probe/service"
@@ -15,11 +18,24 @@ import (
 // In a big mesh agents begin handshakes one after the other: what the first ones find is no picture yet.
 func TestAFailedHandshakeIsSaidOnceAllAgentsHaveTried(t *testing.T) {
 	for _, nodes := range []int{5, 100, 101, 1000, 5000} {
-		v := &endpoint{target: targetOf(&probe.Service{Kind: probe.ServiceTLS}), reports: make([]report, 2*nodes)}
+		v := &endpoint{target: targetOf(&probe.Service{Kind: probe.ServiceTLS}), reports: make([]report, nodes)}
 		v.reports[0] = report{Service: &probe.Service{Code: probe.CodeHung}, status: failed}
-		if all := probes.HandshakeIntervalFor(nodes); nodes > 100 && v.confirmation() < all ||
-			v.confirmation() > 3*all {
-			t.Errorf("%d nodes: said after %v, all have tried after %v", nodes, v.confirmation(), all)
+		wait := v.confirmation(nodes)
+		if all := probes.HandshakeIntervalFor(nodes); nodes > 100 && wait < all || wait > 3*all {
+			t.Errorf("%d nodes: said after %v, all have tried after %v", nodes, wait, all)
+		}
+	}
+}
+
+func TestInterval_BoundsThatOfTheAgents(t *testing.T) {
+	for kind, ofAgents := range map[string]func(int) time.Duration{
+		probe.ServiceTCP: probes.IntervalFor, probe.ServiceTLS: probes.HandshakeIntervalFor,
+	} {
+		for nodes := 1; nodes <= 5000; nodes++ {
+			e := &Evaluator{Round: &rules.Round{Standings: &standing.Round{NodeCount: nodes}}}
+			if got, want := e.interval(targetOf(&probe.Service{Kind: kind})), ofAgents(nodes); got < want {
+				t.Fatalf("%s at %d nodes: got %v, want at least %v", kind, nodes, got, want)
+			}
 		}
 	}
 }

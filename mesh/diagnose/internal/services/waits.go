@@ -78,16 +78,13 @@ func (in *input) turn() time.Duration {
 // untilConfirmed waits for the endpoint whose results take longest.
 func untilConfirmed(in *input) (d time.Duration) {
 	for _, p := range in.service.endpoints {
-		d = max(d, p.confirmation())
+		d = max(d, p.confirmation(in.service.clientNodes))
 	}
 	return d
 }
 
-// perHandshake is what each agent adds to the interval of TLS probes: all together begin at most 100 a second.
-const perHandshake = 20 * time.Millisecond
-
 // confirmation returns how long the endpoint's results must last, by how they fail and how often it is probed.
-func (p *endpoint) confirmation() time.Duration {
+func (p *endpoint) confirmation(clientNodes int) time.Duration {
 	const (
 		afterResponses   = 2 * time.Second // a service may be slow, refuse or answer wrongly for a moment
 		afterLocalErrors = 3 * time.Second // probes fail at once without a route, sooner than paths do
@@ -99,7 +96,7 @@ func (p *endpoint) confirmation() time.Duration {
 		d = afterResponses
 	}
 	if p.Kind == probe.ServiceTLS {
-		d = max(d, time.Duration(len(p.reports))*perHandshake)
+		d = max(d, time.Duration(clientNodes)*handshakeIntervalPerNode)
 	}
 	if p.Kind == probe.ServiceNTP {
 		d += probe.NTPInterval + probe.NTPGap

@@ -78,6 +78,7 @@ func (h *History) Assess(in Input) *Round {
 		m := v.Agent(i)
 		if i == 0 || m.Node != v.Agent(i-1).Node {
 			n, ofNode = h.followNode(&in, m.Node)
+			r.NodeCount++
 		}
 		r.nodes[i] = n
 		r.Agents[i] = ofNode | h.followRun(&in, i) | h.ofReports(&in, i)

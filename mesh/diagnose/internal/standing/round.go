@@ -17,6 +17,8 @@ type Round struct {
 	// Agents and their nodes are in the order of the view.
 	Agents []Standing
 	nodes  []*node
+	// NodeCount is the number of nodes with an agent.
+	NodeCount int
 
 	in      Input
 	history *History
