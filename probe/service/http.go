@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -138,6 +139,10 @@ func get(ctx context.Context, url string, redirects bool, dial dialer, roots *x5
 		w.stop()
 	}
 	x.phases, x.err = w.read(), err
+	// The client gives up without waiting for its dialer, whose error would name the lookup.
+	if probe.CodeOf(err) == probe.CodeTimeout && !x.phases.lookup.IsZero() && x.phases.lookedUp.IsZero() {
+		x.err = &net.DNSError{Name: req.URL.Hostname(), Err: os.ErrDeadlineExceeded.Error(), IsTimeout: true}
+	}
 	return x
 }
 

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -216,6 +217,44 @@ func TestTCPConnects(t *testing.T) {
 	if got := TCP(t.Context(), "no.such.name.invalid:1"); got.Code != probe.CodeLookup ||
 		!strings.HasPrefix(got.Detail, "lookup of no.such.name.invalid") {
 		t.Errorf("%+v, want the lookup named", got)
+	}
+}
+
+func TestProbe_BlamesASilentResolverAndNotTheTarget(t *testing.T) {
+	silent, err := net.ListenPacket("udp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	usual := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = usual })
+	net.DefaultResolver = &net.Resolver{
+		PreferGo: true,
+		Dial: func(context.Context, string, string) (net.Conn, error) {
+			conn, err := net.Dial("udp", silent.LocalAddr().String())
+			if err == nil {
+				context.AfterFunc(t.Context(), func() { conn.Close() })
+			}
+			return conn, err
+		},
+	}
+	for kind, address := range map[string]string{
+		probe.ServiceHTTP: "http://shop.test/", probe.ServiceTCP: "shop.test:80", probe.ServiceTLS: "shop.test:443",
+		probe.ServiceNTP: "shop.test:123", probe.ServiceICMP: "shop.test",
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		got := Probe(ctx, Target{Kind: kind, Address: address})
+		cancel()
+		if got.Code != probe.CodeLookup || got.Detail != "lookup of shop.test: i/o timeout" {
+			t.Errorf("%s: got %+v", kind, got)
+		}
+	}
+}
+
+func TestDetailOf_LeavesOutTheSocketOfALookup(t *testing.T) {
+	err := &net.DNSError{Name: "shop.test", Err: "read udp [fd00::1]:53441->[fd00::a]:53: read: connection refused"}
+	if got := detailOf(err); got != "lookup of shop.test: connection refused" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -96,7 +96,11 @@ const maxDetail = 80
 
 func detailOf(err error) string {
 	if dns, ok := errors.AsType[*net.DNSError](err); ok {
-		return shorten("lookup of " + dns.Name + ": " + dns.Err)
+		reason := dns.Err
+		if _, last, hasSocket := strings.CutLast(reason, ": "); hasSocket { // its port differs in each lookup
+			reason = last
+		}
+		return shorten("lookup of " + dns.Name + ": " + reason)
 	}
 	if lacksPort(err) {
 		return probe.NoLocalPort
