@@ -204,6 +204,28 @@ func TestAFailureOfOthersIsSaidOnceAllHaveAsked(t *testing.T) {
 	}
 }
 
+// A target that is asked every half minute must not hold up the finding of one that fails alike.
+func TestServices_SeldomAskedTargetJoinsAFindingWithoutAPause(t *testing.T) {
+	for _, delay := range []time.Duration{0, 20 * time.Second} {
+		w := newWorld(t, 5, nil)
+		w.services, w.asked = true, slices.Concat(ofOthers, tcpAt("shop", "198.51.100.9:443"))
+		w.start()
+		w.inject(who(everybody).fails("shop", probe.CodeLookup, "no such host"))
+		w.run(delay)
+		w.inject(who(everybody).fails("shop outside-registry", probe.CodeLookup, "no such host"))
+		if open := w.run(12 * time.Second); len(open) != 1 {
+			t.Errorf("delay %v: %d findings", delay, len(open))
+		}
+		for range 60 {
+			for _, f := range w.run(time.Second) {
+				if !f.LastObserved.IsZero() || f.Title != "The name of outside-registry and shop is not resolved" {
+					t.Fatalf("delay %v: found %s", delay, f.Summary)
+				}
+			}
+		}
+	}
+}
+
 // Agents query a time server half a minute apart, so the first failures do not show where it fails.
 func TestServices_NTPFindingWaitsForAllAgents(t *testing.T) {
 	w := newWorld(t, 8, nil)

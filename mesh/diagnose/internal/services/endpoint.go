@@ -56,6 +56,9 @@ func targetOf(s *probe.Service) target {
 
 func (t target) isOutside() bool { return probe.IsOutside(t.Name) }
 
+// isSeldomAsked reports whether agents probe it only every half minute.
+func (t target) isSeldomAsked() bool { return t.isOutside() || t.Kind == probe.ServiceNTP }
+
 // protocol returns "TCP", "UDP" or "ICMP".
 func (t target) protocol() string {
 	return [...]string{probe.UDP: "UDP", probe.TCP: "TCP", probe.ICMP: "ICMP"}[inhibit.PacketsOf(t.Kind)]

@@ -123,7 +123,7 @@ func (e *Evaluator) interval(t target) time.Duration {
 	const least = 2 * time.Second
 	perNode := intervalPerNode
 	switch {
-	case t.isOutside(), t.Kind == probe.ServiceNTP:
+	case t.isSeldomAsked():
 		return probe.OutsideInterval
 	case t.Kind == probe.ServiceTLS:
 		perNode = handshakeIntervalPerNode

@@ -75,9 +75,14 @@ func (in *input) turn() time.Duration {
 	return time.Duration(in.service.clientNodes) * perNode
 }
 
-// untilConfirmed waits for the endpoint whose results take longest.
+// untilConfirmed waits for the endpoint whose results take longest. One that is seldom asked needs no wait of its own
+// if others fail alike, and would hold up their finding.
 func untilConfirmed(in *input) (d time.Duration) {
-	for _, p := range in.service.endpoints {
+	awaited := in.service.filter(func(p *endpoint) bool { return !p.isSeldomAsked() })
+	if len(awaited) == 0 || len(in.service.names) == 1 {
+		awaited = in.service.endpoints
+	}
+	for _, p := range awaited {
 		d = max(d, p.confirmation(in.service.clientNodes))
 	}
 	return d
