@@ -438,20 +438,34 @@ func TestAMissingRouteIsFoundWhereThereIsNoTunnel(t *testing.T) {
 }
 
 // The paths of a node's own address may fail before those of its pods, and then look like a firewall's work.
-func TestMissingRouteToNodes_IsNoBlockedPort(t *testing.T) {
+func TestBrokenRouteToNodes_IsNoBlockedPort(t *testing.T) {
 	const k = 2
-	w := newWorld(t, 6, nil)
-	w.evidence, w.hostRoutes = true, true
-	w.start()
-	w.inject(fault{path: func(from, to place) (effect, bool) {
-		return dies(from.node == k, to.node == k), touches(from, to, k) && kindIs(from, to, hh, ph)
-	}, evidence: func(at place, s *evidence.Snapshot) {
-		if at == (place{k, mesh.Host}) {
-			dropRoutes(s, func(r evidence.Route) bool { return r.Dst.Contains(hostAddr(0)) })
-		}
-	}})
-	w.expect(w.run(12*time.Second), truth{kind: causes.NodeUnreachable, cause: causes.RouteMissing, nodes: []int{k}})
-	w.onlyEver(causes.NodeUnreachable)
+	toNodes := func(r evidence.Route) bool { return r.Dst.Contains(hostAddr(0)) }
+	for cause, damage := range map[causes.Cause]func(*evidence.Snapshot){
+		causes.RouteMissing: func(s *evidence.Snapshot) { dropRoutes(s, toNodes) },
+		causes.RouteBlackholed: func(s *evidence.Snapshot) {
+			for i, r := range s.Routes {
+				if toNodes(r) {
+					s.Routes[i] = evidence.Route{Dst: r.Dst, Table: r.Table, Type: evidence.RouteBlackhole}
+				}
+			}
+		},
+	} {
+		t.Run(string(cause), func(t *testing.T) {
+			w := newWorld(t, 6, nil)
+			w.evidence, w.hostRoutes = true, true
+			w.start()
+			w.inject(fault{path: func(from, to place) (effect, bool) {
+				return dies(from.node == k, to.node == k), touches(from, to, k) && kindIs(from, to, hh, ph)
+			}, evidence: func(at place, s *evidence.Snapshot) {
+				if at == (place{k, mesh.Host}) {
+					damage(s)
+				}
+			}})
+			w.expect(w.run(12*time.Second), truth{kind: causes.NodeUnreachable, cause: cause, nodes: []int{k}})
+			w.onlyEver(causes.NodeUnreachable)
+		})
+	}
 }
 
 // In a big mesh a node tells of its ways to some of its peers only, which are not those of a sample by chance.

@@ -21,7 +21,8 @@ const (
 	// firewall.
 	NodeDown Kind = "node_down"
 	// NodeUnreachable means that the node is running but exchanges no traffic with other nodes: its whole row and
-	// column fail. With the scope `cluster`, no node reaches any other.
+	// column fail. If the cause is a route or a link, the paths of its pods may still work. With the scope `cluster`,
+	// no node reaches any other.
 	NodeUnreachable Kind = "node_unreachable"
 	// NodeRoutingBroken means that the host network works, but the node does not reach its own pods or those of other
 	// nodes.

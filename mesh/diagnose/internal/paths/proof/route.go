@@ -165,9 +165,6 @@ func (b brokenAt) withoutRoute() func(*Input) *Result {
 		if h.to == in.Node {
 			v.Args.Others = in.Name(h.to)
 		}
-		if in.Symptom()&atHost != 0 { // the paths alone look like a blocked port
-			v.Kind = causes.NodeUnreachable
-		}
 		return v
 	}
 }

@@ -361,6 +361,8 @@ func (in *Input) hopResult(h *brokenHop) *Result {
 		v.Culprit, v.From, v.To, v.Both = h.at, h.from, h.to, false
 	}
 	switch {
+	case in.Symptom()&atHost != 0:
+		v.Kind = causes.NodeUnreachable // the paths alone look like a blocked port, but a broken hop stops all ports
 	case h.Name == walk.Routing && (in.Kind == causes.ForwardingBroken || in.Kind == causes.OverlayBroken) &&
 		in.tunnel == "":
 		v.Kind = causes.RoutingBroken
