@@ -138,6 +138,9 @@ func TestTheWayOutIsToldFromTheTargets(t *testing.T) {
 		{name: "whose name the pods of one node do not resolve in time", asked: outside,
 			faults: []fault{podsOfThird.fails("registry", probe.CodeLookup, "i/o timeout")},
 			says:   "The name of registry is not resolved for pods on node3."},
+		{name: "whose name pods do not resolve, unlike the host with the same resolv.conf", asked: outside,
+			faults: []fault{podsOfThird.fails("registry", probe.CodeLookup, "no such host")},
+			says:   "Likely causes include a NetworkPolicy and a failing upstream DNS server."},
 		{name: "whose names nobody resolves, since DNS is dead", asked: outside, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("registry login", probe.CodeLookup, "i/o timeout")},
 			cause: causes.DNSServerDown, says: "DNS is probably down"},

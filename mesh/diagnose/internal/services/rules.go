@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	vipFails  = "ClusterIP requests to {service} fail from {clients}"
-	partFails = "{share} of requests to {service} fail from {clients}"
+	vipFails    = "ClusterIP requests to {service} fail from {clients}"
+	partFails   = "{share} of requests to {service} fail from {clients}"
+	notResolved = "The name of {service} is not resolved for {clients}"
 )
 
 // The possible causes that several rules share. Those without a text are left out.
@@ -358,8 +359,13 @@ var otherRules = []rule{
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
-		Symptoms: unspecific, Eval: when(failsWith(probe.CodeLookup)),
-		Title: "The name of {service} is not resolved for {clients}",
+		// Both agents of a node have the same resolver configuration.
+		Symptoms: unspecific, Eval: when(failsWith(probe.CodeLookup), fromPods), Title: notResolved,
+		Possible: possible(networkPolicy, failingUpstream),
+		For:      withoutCause, Longer: ofFailure,
+	},
+	{
+		Symptoms: unspecific, Eval: when(failsWith(probe.CodeLookup)), Title: notResolved,
 		Possible: possible(failingUpstream,
 			message.Possible{Text: "another resolver configuration on {nodes}", Step: remedy.CheckResolver}),
 		For: withoutCause, Longer: ofFailure,
