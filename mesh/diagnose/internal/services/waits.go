@@ -78,12 +78,11 @@ func (in *input) turn() time.Duration {
 // untilConfirmed waits for the endpoint whose results take longest. One that is seldom asked needs no wait of its own
 // if others fail alike, and would hold up their finding.
 func untilConfirmed(in *input) (d time.Duration) {
-	awaited := in.service.filter(func(p *endpoint) bool { return !p.isSeldomAsked() })
-	if len(awaited) == 0 || len(in.service.names) == 1 {
-		awaited = in.service.endpoints
-	}
-	for _, p := range awaited {
-		d = max(d, p.confirmation(in.service.clientNodes))
+	hasFasterTarget := len(in.service.names) > 1 && !in.service.all((*endpoint).isSeldomAsked)
+	for _, p := range in.service.endpoints {
+		if !hasFasterTarget || !p.isSeldomAsked() {
+			d = max(d, p.confirmation(in.service.clientNodes))
+		}
 	}
 	return d
 }
