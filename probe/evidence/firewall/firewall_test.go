@@ -366,3 +366,15 @@ func TestInspect_DisablesOnlyTheRulesOwnLineOfABootFile(t *testing.T) {
 		}
 	}
 }
+
+func TestInspect_DeniesNoRuleThatHasYetToMatch(t *testing.T) {
+	chain := dropping("inet", "t", "input")
+	chain.Policy.Verdict = Accept
+	chain.Rules = []Rule{{Number: 1, Conditions: port(6, 8095), Verdict: Drop, HasCounter: true}}
+	for _, query := range []string{"drops", "in tcp/8095,tcp/8096 from 192.0.2.0/24"} {
+		report := inspect(t, query, nil, chain)
+		if strings.Contains(report, "iptables that drops") || !strings.Contains(report, "Left out: 1 ") {
+			t.Errorf("%s: the rule with a counter of 0 is denied or not mentioned:\n%s", query, report)
+		}
+	}
+}

@@ -61,9 +61,7 @@ func Inspect(n *Node, q Query) string {
 
 // writeDrops lists all rules that drop, and how to remove those that name nothing but traffic of the cluster.
 func (n *Node) writeDrops(b *strings.Builder) {
-	rules := n.rules(hasDropped)
-	writeList(b, "drops packets", rules)
-	if len(rules) == 0 {
+	if !n.writeDropping(b) {
 		return
 	}
 	var removals strings.Builder
@@ -80,13 +78,25 @@ func (n *Node) writeDrops(b *strings.Builder) {
 	b.WriteString("For the commands for other traffic, name it, as in -inspect 'in tcp/9100 from 192.0.2.7'.\n")
 }
 
+// writeDropping lists the rules that may have dropped packets, and reports whether there are any.
+func (n *Node) writeDropping(b *strings.Builder) bool {
+	rules := n.rules(hasDropped)
+	writeList(b, choose(len(rules) == 0, "has dropped packets", "drops packets"), rules)
+	unmatched := n.rules(func(r placedRule) bool { return r.Verdict.Drops() && r.HasCounter && r.Packets == 0 })
+	if len(unmatched) > 0 {
+		fmt.Fprintf(b, "Left out: %d that would drop packets, with a counter of 0.\n", len(unmatched))
+	}
+	return len(rules) > 0
+}
+
 func (n *Node) writeBlames(b *strings.Builder, t Traffic) {
 	blames := n.blames(t.withReplies())
 	if len(blames) == 0 {
-		fmt.Fprintf(b, "Found no rule of nftables or iptables that drops %s.\n", t.Words())
+		// A rule that would drop only some of the traffic is ruled out while its counter is 0.
+		fmt.Fprintf(b, "Found no rule of nftables or iptables that has dropped %s.\n", t.Words())
 		b.WriteString(t.assumptions())
 		b.WriteString("Address translation, queues to programs, tc, eBPF and IPsec policies were not examined.\n")
-		writeList(b, "drops any packets", n.rules(hasDropped))
+		n.writeDropping(b)
 		return
 	}
 	blames = n.writeRemovals(b, t.withReplies(), blames)
