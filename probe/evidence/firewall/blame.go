@@ -101,7 +101,7 @@ func (h *hit) rank() int {
 	switch {
 	case h.extent == all:
 		return strongest
-	case h.rule.HasCounter && h.rule.Packets == 0:
+	case h.rule.hasZeroCounter():
 		return 0
 	case ProgramOf(h.chain.Table, h.chain.Name) != "":
 		return 1

@@ -82,7 +82,7 @@ func (n *Node) writeDrops(b *strings.Builder) {
 func (n *Node) writeDropping(b *strings.Builder) bool {
 	rules := n.rules(hasDropped)
 	writeList(b, choose(len(rules) == 0, "has dropped packets", "drops packets"), rules)
-	unmatched := n.rules(func(r placedRule) bool { return r.Verdict.Drops() && r.HasCounter && r.Packets == 0 })
+	unmatched := n.rules(func(r placedRule) bool { return r.Verdict.Drops() && r.hasZeroCounter() })
 	if len(unmatched) > 0 {
 		fmt.Fprintf(b, "Left out: %d that would drop packets, with a counter of 0.\n", len(unmatched))
 	}
@@ -219,7 +219,7 @@ func (n *Node) rules(isWanted func(placedRule) bool) (list []placedRule) {
 // hasDropped leaves out the rules whose counter is 0, and those that every node has.
 func hasDropped(r placedRule) bool {
 	isUsual := r.isForInvalid() || strings.HasSuffix(r.chain.Name, "-SERVICES")
-	return r.Verdict.Drops() && (!r.HasCounter || r.Packets > 0) && !isUsual
+	return r.Verdict.Drops() && !r.hasZeroCounter() && !isUsual
 }
 
 func (r *Rule) isForInvalid() bool { return strings.Contains(r.Text, "--ctstate invalid -j") }

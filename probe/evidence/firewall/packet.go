@@ -28,7 +28,7 @@ func (p packet) match(r *Rule) extent {
 	for i := 0; i < len(r.Conditions) && e != none; i++ {
 		e = min(e, p.meets(&r.Conditions[i]))
 	}
-	if e != all && r.HasCounter && r.Packets == 0 {
+	if e != all && r.hasZeroCounter() {
 		return none
 	}
 	return e

@@ -62,6 +62,9 @@ type Rule struct {
 	isRemoved bool
 }
 
+// hasZeroCounter reports whether the rule is known to have matched no packet.
+func (r *Rule) hasZeroCounter() bool { return r.HasCounter && r.Packets == 0 }
+
 // Answer is what a rule that rejects sends back.
 type Answer struct {
 	Kind AnswerKind
