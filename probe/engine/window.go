@@ -239,7 +239,17 @@ func (w *Window) judge(now time.Duration) {
 
 // isDown reports whether so many losses in a row make the path failing.
 func (w *Window) isDown(run int) bool {
-	return run > 0 && run >= w.failRun(run) && w.unanswered() >= w.lossTest().run
+	return run > 0 && run >= w.failRun(run) && w.unanswered() >= w.lossTest().run && !w.isAmidDeadFlows()
+}
+
+// isAmidDeadFlows reports whether the newest losses are those of dead source ports that follow each other, while
+// another port has answered its last probe.
+func (w *Window) isAmidDeadFlows() bool {
+	const outage = 4 // ports that have just stopped answering
+	answers := w.done &^ w.lost
+	sinceAnswer := uint64(1)<<bits.TrailingZeros64(answers) - 1
+	stopped := w.lost & sinceAnswer & (answers >> probe.Flows)
+	return w.bad != 0 && bits.OnesCount64(stopped) < outage
 }
 
 // isLossy reports whether so many losses among the newest outcomes degrade the path. They do not if it lost a few

@@ -75,6 +75,8 @@ func TestWindow_verdicts(t *testing.T) {
 		{"five are not enough soon after the last time", good + "xxxxxxxx.....xxxxxxxx.....", probe.Degraded, probe.CodeLoss},
 		{"four losses in a row amid loss of half are chance", good + "x.x.x.x.x.x.xxxx", probe.Degraded, probe.CodeLoss},
 		{"twelve are not", good + "x.x.x.x.x.x.xxxxxxxxxxxx", probe.Failing, probe.CodeTimeout},
+		{"dead flows in a row are no outage", strings.Repeat(".xxxxxxxxxxxxxxx", 4), probe.Degraded, probe.CodeLoss},
+		{"until the last flow is lost", strings.Repeat(".xxxxxxxxxxxxxxx", 4) + "x", probe.Failing, probe.CodeTimeout},
 		{"local refusals among answers are named", good + strings.Repeat("r.r..r", 4), probe.Degraded, probe.CodeRefused},
 		{"unknown outcomes neither count nor break a run", good + "x-x-x-x", probe.Failing, probe.CodeTimeout},
 		{"nineteen slow answers are ok", good + strings.Repeat("s", 19), probe.OK, probe.CodeNone},
@@ -279,6 +281,8 @@ func TestBadFlows(t *testing.T) {
 		{"one slot dead, another healed", strings.Repeat("..x..x..........", 2) + strings.Repeat("..x.............", 1),
 			0},
 		{"fourteen of sixteen dead", strings.Repeat("xxxxxxx.xxxxxxx.", 2), 0x7f<<1 | 0x7f<<9&0xffff},
+		{"fifteen of sixteen dead", strings.Repeat("xxxxxxxxxxxxxxx.", 2), 0xfffe},
+		{"one answer may be chance", strings.Repeat("x", 15) + "-" + strings.Repeat("x", 15) + ".", 0},
 		{"nothing known", strings.Repeat("-", 64), 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -293,7 +297,7 @@ func TestBadFlows(t *testing.T) {
 
 func TestBadFlows_random_loss_has_none(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
-	for _, share := range []float64{0.05, 0.1, 0.2, 0.3, 0.5, 0.7} {
+	for _, share := range []float64{0.05, 0.1, 0.2, 0.3, 0.5, 0.7, 0.8, 0.9, 0.95} {
 		wrong := 0
 		for range 2000 {
 			lost := uint64(0)
