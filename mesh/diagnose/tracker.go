@@ -85,7 +85,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady, API: in.API, Worked: &t.worked,
-		Began: t.began,
+		Began: t.began, FilteredKinds: paths.FilteredKinds(t.alerts.FiringOf(causes.PodIngressBlocked)),
 	}
 	r.Systems = sync.OnceValue(func() map[string]mesh.NodeSystem { return systemsOf(view, nodes) })
 	found := t.evaluate(&in, r, partitions.Impacts)

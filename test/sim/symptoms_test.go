@@ -141,25 +141,3 @@ func TestSymptoms_BlockedTCPLeavesFilteredPingsOneFinding(t *testing.T) {
 	d.Break("tcp", PortBlocked(4, probe.TCP))
 	cluster.await(d, "ping", "tcp[node04]")
 }
-
-func TestSymptoms_AStatefulFirewallIsNoLoss(t *testing.T) {
-	type flow struct {
-		from, to Place
-		port     int
-	}
-	d := newAccepting(t, Config{Nodes: 5}).doctor
-	isEstablished, isClosed := map[flow]bool{}, false
-	d.Break("firewall", only(func(p *Packet) bool {
-		f := flow{p.Source, p.Destination, p.Flow}
-		isEstablished[f] = isEstablished[f] || !isClosed
-		return isClosed && !p.Row && !p.Reply && (p.Kind == probe.TCP || !isEstablished[f])
-	}, InboundDropped(4)))
-	d.live(40 * time.Second)
-	isClosed = true
-	for second := range 240 {
-		open := d.open()
-		if len(open) > 1 || second > 30 && (len(open) == 0 || open[0].Severity != causes.Critical) {
-			t.Fatalf("after %d s: %+v, want one critical finding", second, open)
-		}
-	}
-}

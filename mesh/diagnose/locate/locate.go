@@ -20,12 +20,16 @@ const (
 
 // Suspects returns the places that account for all bad paths, each with what some of its paths say.
 func (p *PathStats) Suspects() (all []Suspect) {
-	x := newExcuse(len(p.Nodes))
-	p.excused = x
-	p.eachBad(Unreachable, func(v vote) { p.ofBadPaths |= v.symptoms })
-	if p.ofBadPaths.Has(TCPOnly) {
+	var flows flowCounts
+	p.eachBad(Unreachable, func(v vote) {
+		p.ofBadPaths |= v.symptoms
+		flows.add(&v)
+	})
+	if flows.mayBeFiltered() {
 		p.findStatefulFilters()
 	}
+	x := newExcuse(len(p.Nodes))
+	p.excused = x
 	occurs := p.ofBadPaths
 	p.eachBad(ICMPOnly, func(v vote) { occurs |= v.symptoms })
 	for c := range Class(Classes) {
@@ -390,7 +394,7 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 			slices.ContainsFunc(found, func(s Suspect) bool { return s.Node == n }) {
 			continue
 		}
-		if c == Unreachable && p.isBehindFilter(n) { // its paths within belong to its suspect of class TCPOnly
+		if c == Unreachable && p.isBehindFilter(n) { // its paths within belong to that suspect
 			continue
 		}
 		if len(more) == 0 {

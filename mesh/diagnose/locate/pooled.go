@@ -113,6 +113,8 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 	case from < 0 || to < 0 || !p.isObserved(from) || !p.isObserved(to),
 		p.View.IsHidden(from, to, p.Family):
 		return true
+	case p.isFiltered(a, b, k):
+		return true
 	case effect == causes.Interrupted:
 		// A short outage is a suspect too, for a moment. But dead source ports that follow each other are none.
 		return is(TCPOnly) && p.Path(a, b, k).Probes[probe.UDP].BadFlows > 0

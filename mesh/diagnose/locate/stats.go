@@ -38,8 +38,9 @@ type PathStats struct {
 	ofBadPaths Symptoms
 	// withoutPings is the result of kindsWithoutPings.
 	withoutPings Kinds
-	// closures has one for each node, or is nil. Suspects sets it.
-	closures []closure
+	// closures is set by Suspects if a stateful filter may exist, and countsDeadAsTCPOnly while it looks for them.
+	closures            *closures
+	countsDeadAsTCPOnly bool
 }
 
 // Node is a node and its agents' numbers, -1 for none. A node that is absent or gone has none.
@@ -355,29 +356,4 @@ func (p *PathStats) count(c Class, x *excuse) {
 			p.total.add(v.kind, In, v.symptoms, c)
 		}
 	}
-}
-
-const noConnections Symptoms = 1<<Unreachable | 1<<TCPOnly
-
-// closedKinds returns the kinds of path on which hardly any connection succeeds, while those between hosts do. Behind a
-// stateful filter the established flows end one by one, and the dead paths are still part of that fault.
-func (p *PathStats) closedKinds() (set Kinds) {
-	const leastPaths, leastAlive = 6, 3
-	var known, failing, alive [mesh.PathKinds]int
-	for _, v := range p.poll(TCPOnly).votes {
-		known[v.kind]++
-		if v.symptoms&noConnections != 0 {
-			failing[v.kind]++
-		}
-		if v.symptoms.Has(TCPOnly) {
-			alive[v.kind]++
-		}
-	}
-	for k := range known {
-		if known[k] >= leastPaths && alive[k] >= leastAlive && 10*failing[k] >= 9*known[k] &&
-			10*failing[hh] < known[hh] {
-			set |= 1 << k
-		}
-	}
-	return set
 }

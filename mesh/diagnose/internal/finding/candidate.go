@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 )
 
 // Candidate is what a rule found in one round. The tracker decides whether it becomes a finding, and only then renders
@@ -221,6 +222,14 @@ func (c *Candidate) BadResults() []ResultID {
 // CutsOff reports whether the candidate's nodes cannot be reached at all.
 func (c *Candidate) CutsOff() bool {
 	return c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable || c.Kind == causes.Partition
+}
+
+// EventualClass returns the class that the candidate's paths have once their established flows have ended.
+func (c *Candidate) EventualClass() locate.Class {
+	if c.Class == locate.TCPOnly && slices.Contains(c.Extent.Probes, probe.UDP.String()) {
+		return locate.Unreachable
+	}
+	return c.Class
 }
 
 // IsSilence reports whether the candidate accounts for the missing reports of its nodes.

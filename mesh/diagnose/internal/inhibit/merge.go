@@ -218,7 +218,7 @@ type symptom struct {
 }
 
 func symptomOf(c *finding.Candidate) symptom {
-	return symptom{finding.GroupKind(c.Kind), c.Class, c.Location.Network}
+	return symptom{finding.GroupKind(c.Kind), c.EventualClass(), c.Location.Network}
 }
 
 // group merges the candidates of many nodes with the same fault, as after a bad rollout, into the first of them.

@@ -35,6 +35,17 @@ func New(r *rules.Round, latencies *Latencies) *Evaluator {
 	return &Evaluator{r, proof.NewProver(r), latencies}
 }
 
+// FilteredKinds returns rules.Round.FilteredKinds, given the open findings about connections into pods.
+func FilteredKinds(open []*finding.Candidate) (kinds locate.Kinds) {
+	for _, c := range open {
+		isTotal := c.EventualClass() == locate.Unreachable
+		if isTotal && c.Location.Scope == locate.ScopeCluster && c.Cause == causes.PolicyOrFilter {
+			kinds |= c.Extent.Paths.Kinds(locate.Out)
+		}
+	}
+	return kinds
+}
+
 // Questions returns the look-ups that agents should make for the next round; none while all paths are healthy.
 func (e *Evaluator) Questions() map[mesh.Key][]evidence.Question { return e.prover.Questions }
 
@@ -51,7 +62,7 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats, counts *pool.Pool) (list [
 	for _, s := range pattern.WithSharedPathMTU(stats, suspects) {
 		in := pattern.Input{
 			Stats: stats, Suspect: s, IsAlone: s.Node != pattern.None && s.Node == onlyReporter,
-			IsPlainHosts: e.round.IsPlainHosts,
+			IsPlainHosts: e.round.IsPlainHosts, FilteredKinds: e.round.FilteredKinds,
 		}
 		d := e.diagnose(in)
 		if d.Verdict.IsIntended || s.ByChance && d.Verdict.Proof < causes.Answered {

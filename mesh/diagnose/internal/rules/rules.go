@@ -99,6 +99,8 @@ type Round struct {
 	Snapshots *nodestate.Reader
 	// Experiments are the results of recent experiments, the newest first.
 	Experiments []*experiment.Result
+	// FilteredKinds are the kinds of path into pods that an open finding blames on a filter on all nodes.
+	FilteredKinds locate.Kinds
 	// Began is the time of the server's first round.
 	Began time.Time
 	// ServerReady, API and RefusedAt are those of diagnose.Input.

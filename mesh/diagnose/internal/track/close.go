@@ -146,7 +146,8 @@ func (a *alert) passesFirstProbes() bool {
 func (t *Tracker) isClaimed(in *incident, outcome Outcome) bool {
 	a := in.alert
 	return slices.ContainsFunc(in.claims, func(c claim) bool {
-		isAlike := c.Class == a.Class || shareFilter(&a.Candidate, c.Candidate)
+		hasClass := c.Class == a.Class || c.EventualClass() == a.EventualClass()
+		isAlike := hasClass || shareFilter(&a.Candidate, c.Candidate)
 		isPending := t.pending[c.Key] != nil && !t.isLeftOver(c.Candidate)
 		switch {
 		case t.isTaken(c.Candidate):

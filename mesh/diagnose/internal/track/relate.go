@@ -158,7 +158,7 @@ func hasDiagnosis(was, is *finding.Candidate) bool {
 	if was.Kind != is.Kind || was.Cause != is.Cause || len(was.Nodes) == 0 || len(is.Nodes) == 0 {
 		return false
 	}
-	return was.SameMessage(is) || was.Key.Topic == is.Key.Topic && was.Class == is.Class &&
+	return was.SameMessage(is) || was.Key.Topic == is.Key.Topic && was.EventualClass() == is.EventualClass() &&
 		was.Accepted == is.Accepted && was.Location.Network == is.Location.Network
 }
 
@@ -192,7 +192,7 @@ func hasSymptomOfPaths(was, is *finding.Candidate, old, now *account.Footprint) 
 
 func losesSmallPackets(c *finding.Candidate) bool {
 	isLoss := c.Class == locate.Lossy && c.Kind != causes.HighLatency && c.Kind != causes.DataCorruption
-	return isLoss || c.Class == locate.Unreachable
+	return isLoss || c.EventualClass() == locate.Unreachable
 }
 
 // haveOtherEffects tells a loss from a delay. Both degrade paths, and the diagnosis gives one key to either, so

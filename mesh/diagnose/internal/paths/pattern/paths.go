@@ -266,6 +266,10 @@ func isOverlayWide(p *Pattern) bool {
 	return p.Cells.Touches(hp) || !slices.ContainsFunc(p.Stats.Nodes, hasHostAgent)
 }
 
+// isKnownFilter reports whether only paths fail that were found to be filtered. Once their established flows have
+// ended, they look like those of a broken tunnel.
+func isKnownFilter(p *Pattern) bool { return p.Cells.Touched(locate.Out)&^p.filteredKinds == 0 }
+
 // othersLoseConnections reports whether paths fail between the nodes that are not suspected. A network that loses many
 // segments makes any agent seem to hang.
 func othersLoseConnections(p *Pattern) bool {

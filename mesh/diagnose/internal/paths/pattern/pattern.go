@@ -39,6 +39,8 @@ type Input struct {
 	IsEncrypted bool
 	// IsPlainHosts is set for a mesh without Kubernetes and pods.
 	IsPlainHosts bool
+	// FilteredKinds are those of rules.Round.
+	FilteredKinds locate.Kinds
 }
 
 // Pattern is a suspect with what its failing paths show.
@@ -70,8 +72,9 @@ type Pattern struct {
 	Alone, IsEncrypted bool
 	Reports            Reports
 
-	controls     []int
-	isPlainHosts bool
+	controls      []int
+	isPlainHosts  bool
+	filteredKinds locate.Kinds
 }
 
 // Rule is an entry of the table. It reports the proof of its cause.
@@ -88,7 +91,7 @@ func Classify(in Input) *Pattern {
 	p := &Pattern{
 		Suspect: in.Suspect, Stats: in.Stats, Began: in.Suspect.Facts.Began(), Lost: in.Suspect.Direction(),
 		Network: "pod", Alone: in.IsAlone, IsEncrypted: in.IsEncrypted, controls: in.Controls,
-		isPlainHosts: in.IsPlainHosts,
+		isPlainHosts: in.IsPlainHosts, filteredKinds: in.FilteredKinds,
 	}
 	if p.Measured != nil {
 		p.Began = p.Measured.Since

@@ -39,11 +39,13 @@ func (p *Pattern) losesNew() (yes, sure bool) {
 }
 
 // isByChance reports whether connections fail only because of random loss, which hits full-size probes now and then as
-// well. A filter of new flows loses all of a flow or none.
+// well. A filter of new flows loses all of a flow or none, which only paths with a living flow can show.
 func (p *Pattern) isByChance() bool {
-	lossy := p.Facts.States[locate.Out][probe.MTU][probe.Degraded] +
-		p.Facts.States[locate.In][probe.MTU][probe.Degraded]
-	return p.isMost(lossy) && !losesFlows(p)
+	inState := func(k probe.Kind, state probe.State) int {
+		return p.Facts.States[locate.Out][k][state] + p.Facts.States[locate.In][k][state]
+	}
+	living := inState(probe.UDP, probe.OK) + inState(probe.UDP, probe.Degraded)
+	return p.isMost(inState(probe.MTU, probe.Degraded)) && 2*p.Facts.Flows <= living
 }
 
 // isMost reports whether a number is more than half of the sampled paths.

@@ -164,6 +164,8 @@ var table = []Rule{
 		Waiting(second).Needing(ofOutage),
 	entry(AtCluster, podIngressBlocked, podsFail, spares(pp)).
 		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, because(causes.PolicyOrFilter, podIngressBlocked), podsFail, isKnownFilter).
+		Waiting(second).Needing(ofOutage),
 	entry(AtCluster, overlayBroken, podsFail, isOverlayWide).
 		Waiting(second).Needing(ofOutage),
 	entry(AtCluster, because(causes.PolicyOrFilter, podIngressBlocked), podsFail).
