@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -235,4 +236,21 @@ func TestPlainHosts_RestartIsSilent(t *testing.T) {
 	w.heal()
 	w.run(30 * time.Second)
 	w.onlyEver()
+}
+
+func TestPlainHosts_AHostThatAnswersPingsIsNotCalledUnreachable(t *testing.T) {
+	for name, c := range map[string]struct {
+		fails [probe.Kinds]bool
+		want  string
+	}{
+		"one port":  {notPing, "Traffic from other nodes to node2 is affected."},
+		"pings too": {everything, "Other nodes cannot reach node2."},
+	} {
+		w := plainWorld(t, 5).start()
+		w.inject(fault{path: func(_, to place) (effect, bool) { return effect{fails: c.fails, forth: true}, to.node == 1 }})
+		found := w.run(15 * time.Second)
+		if len(found) != 1 || !strings.Contains(found[0].Summary, c.want) {
+			t.Errorf("%s: want %q in %q", name, c.want, sentences("", found))
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
 )
 
 // This file words who is affected. To read at once, it names only the paths that matter most to applications. The
@@ -57,10 +58,16 @@ var bothWays = [locate.Ways]bool{true, true}
 
 // choose returns the first text if nothing passes, and the second one for a milder fault.
 func (w *writer) choose(total, partial string) string {
-	if w.isTotal() && w.Pattern.Cause != causes.UDPFiltered {
+	if w.isTotal() && w.Pattern.Cause != causes.UDPFiltered && !w.mayBlockOnlyOurPort() {
 		return total
 	}
 	return partial
+}
+
+// mayBlockOnlyOurPort reports whether hosts answer pings, and no pods show that a filter is for more than one port.
+func (w *writer) mayBlockOnlyOurPort() bool {
+	arePinged, _ := w.Pattern.Facts.Hosts.Pass(probe.ICMP)
+	return w.Verdict.Kind == causes.PortBlocked && arePinged && !w.Pattern.PodsFail()
 }
 
 // between returns the sentences about one kind of path between nodes.
