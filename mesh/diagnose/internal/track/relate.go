@@ -145,7 +145,7 @@ func (t *Tracker) relateOverlapping(in *incident, c *finding.Candidate, f *accou
 		return beside
 	case isKnown && in.hold == 0 && a.hasEndedBefore(c):
 		return successor
-	case isKnown, hasDiagnosis(&a.Candidate, c):
+	case isKnown, hasDiagnosis(&a.Candidate, c), differsByOldFlows(&a.Candidate, c):
 		return same
 	case hasSymptom(&a.Candidate, c, own, f), isYoung && isEarlyLook(&a.Candidate, c, own, f):
 		return stage
@@ -158,8 +158,15 @@ func hasDiagnosis(was, is *finding.Candidate) bool {
 	if was.Kind != is.Kind || was.Cause != is.Cause || len(was.Nodes) == 0 || len(is.Nodes) == 0 {
 		return false
 	}
-	return was.SameMessage(is) || was.Key.Topic == is.Key.Topic && was.EventualClass() == is.EventualClass() &&
+	return was.SameMessage(is) || was.Key.Topic == is.Key.Topic && was.Class == is.Class &&
 		was.Accepted == is.Accepted && was.Location.Network == is.Location.Network
+}
+
+// differsByOldFlows reports whether a candidate has another key only because established flows have ended, or have
+// turned out to live. Its cause may be missing, since that takes new experiments.
+func differsByOldFlows(was, is *finding.Candidate) bool {
+	return was.Class != is.Class && was.EventualClass() == is.EventualClass() && was.Kind == is.Kind &&
+		was.Key.Topic == is.Key.Topic && was.Accepted == is.Accepted && was.Location.Network == is.Location.Network
 }
 
 // hasSymptom reports whether two diagnoses that overlap are those of one fault.

@@ -73,7 +73,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	}
 	followNote(&a.Note, &c.Note, &a.nextNote, t.now)
 	followNote(&a.CNINote, &c.CNINote, &a.nextCNINote, t.now)
-	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
+	if c.Kind == a.Kind && (a.SameDiagnosis(c) || differsByOldFlows(&a.Candidate, c) || !c.Outdates(&a.text)) {
 		a.confirmed, a.Restored = t.now, time.Time{}
 	}
 	a.Weight, a.peak = c.Weight, max(a.peak, c.Weight)
