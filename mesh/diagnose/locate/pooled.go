@@ -60,7 +60,8 @@ func (s *Suspect) confirm(f *pool.Fault) {
 // isOnsetOfFilter reports whether the short outages of a node are the new flows that its stateful filter dropped before
 // they were known to be dead.
 func (p *PathStats) isOnsetOfFilter(f pool.Fault) bool {
-	return f.Effect == causes.Interrupted && f.IsNode() && p.isBehindFilter(f.Nodes[0])
+	return f.Effect == causes.Interrupted && f.IsNode() && p.isBehindFilter(f.Nodes[0]) &&
+		p.closures.ofNode[f.Nodes[0]].isShown()
 }
 
 // noteSlow passes the places of a suspect with slow paths to Pool.NoteSlow, and reports whether all of them are held.

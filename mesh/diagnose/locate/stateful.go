@@ -57,9 +57,12 @@ type closure struct {
 	class Class
 }
 
+// isShown reports whether dead flows show a filter. Until then, the losses may be the remains of a short outage.
+func (c *closure) isShown() bool { return 2*c.examined.bad > c.examined.known && 3*c.losing > c.alive }
+
 // classify wants lost UDP probes as well. Where only TCP is blocked, a dead path is a second and worse fault.
 func (c *closure) classify() Class {
-	isShown := 2*c.examined.bad > c.examined.known && 3*c.losing > c.alive
+	isShown := c.isShown()
 	isLikely := c.alive >= leastAlive && 3*c.losing > c.alive
 	// At these places, flows that live on tell a policy or a firewall from a broken link or tunnel.
 	isTelling := c.scope == ScopeNode || c.scope == ScopeCluster && c.kinds[Out]&^OverlayKinds == 0
@@ -227,9 +230,9 @@ func (p *PathStats) isBehindFilter(node int) bool {
 	return p.closures != nil && p.closures.ofNode[node] != nil && p.closures.ofNode[node].class != Fine
 }
 
-// isFiltered reports whether a filter accounts for all that a path loses.
+// isFiltered reports whether a filter is shown to account for all that a path loses.
 func (p *PathStats) isFiltered(a, b int, k mesh.PathKind) bool {
-	if p.filterOf(int32(a), int32(b), k) == nil {
+	if c := p.filterOf(int32(a), int32(b), k); c == nil || !c.isShown() {
 		return false
 	}
 	symptoms, _ := p.Symptoms(a, b, k)
