@@ -12,7 +12,6 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
-	"netchecker/probe"
 )
 
 // Candidate is what a rule found in one round. The tracker decides whether it becomes a finding, and only then renders
@@ -52,6 +51,8 @@ type Candidate struct {
 	Weight int
 	// IsPartial is set if healthy paths contradict a part of it.
 	IsPartial bool
+	// StopsNewFlows is set if connections and new UDP flows fail, while established ones pass.
+	StopsNewFlows bool
 	// IsOneFamily is set if only Family fails in a dual-stack mesh.
 	IsOneFamily bool
 	Family      mesh.Family
@@ -226,7 +227,7 @@ func (c *Candidate) CutsOff() bool {
 
 // EventualClass returns the class that the candidate's paths have once their established flows have ended.
 func (c *Candidate) EventualClass() locate.Class {
-	if c.Class == locate.TCPOnly && slices.Contains(c.Extent.Probes, probe.UDP.String()) {
+	if c.StopsNewFlows {
 		return locate.Unreachable
 	}
 	return c.Class

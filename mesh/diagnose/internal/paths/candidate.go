@@ -30,7 +30,7 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		Key: d.key(), Class: p.Class, Proof: v.Proof, IsByCounter: v.IsDrop(), At: v.Site, AtNodes: v.SiteNodes,
 		Weight: p.Weight, IsPartial: p.Partial, IsOneFamily: isDualStack, Family: p.Stats.Family,
 		For: p.Rule.WaitFor(p), Supported: d.supported(), Cleared: d.cleared(),
-		IsIncomplete: d.isIncomplete(), IsTesting: v.IsTesting,
+		IsIncomplete: d.isIncomplete(), IsTesting: v.IsTesting, StopsNewFlows: p.StopsNewFlows(),
 		Claims: text.Claims, Variant: text.Variant(), Suspect: d.suspect(fewReport),
 		Impact: d.impact(), Failure: d.failure(),
 	}

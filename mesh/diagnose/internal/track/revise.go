@@ -78,6 +78,9 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	}
 	a.Weight, a.peak = c.Weight, max(a.peak, c.Weight)
 	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
+	if c.Class == a.Class { // new UDP flows may fail seconds after connections
+		a.StopsNewFlows = c.StopsNewFlows
+	}
 	a.followExtent(c, t.now)
 	wasFading := a.isFading
 	a.isFading = 2*a.Weight < a.peak

@@ -15,11 +15,13 @@ import (
 
 // IsCutOff reports whether all probes fail, or at a node all that are new: then it is no matter of one protocol.
 func (p *Pattern) IsCutOff() bool {
-	if p.Class == locate.TCPOnly && p.IsNode() {
-		isNewLost, _ := p.losesNew()
-		return isNewLost
-	}
-	return p.Class == locate.Unreachable
+	return p.Class == locate.Unreachable || p.IsNode() && p.StopsNewFlows()
+}
+
+// StopsNewFlows reports whether only established flows pass.
+func (p *Pattern) StopsNewFlows() bool {
+	isNewLost, _ := p.losesNew()
+	return p.Class == locate.TCPOnly && isNewLost
 }
 
 // losesNew reports whether UDP probes fail as well where connections do, as far as their flows are new. That is not
