@@ -247,8 +247,7 @@ func (w *Window) isDown(run int) bool {
 func (w *Window) isAmidDeadFlows() bool {
 	const outage = 4 // ports that have just stopped answering
 	answers := w.done &^ w.lost
-	sinceAnswer := uint64(1)<<bits.TrailingZeros64(answers) - 1
-	stopped := w.lost & sinceAnswer & (answers >> probe.Flows)
+	stopped := w.lost & w.sinceAnswer() & (answers >> probe.Flows)
 	return w.bad != 0 && bits.OnesCount64(stopped) < outage
 }
 
@@ -342,6 +341,9 @@ func (w *Window) trouble() uint64 { return ^uint64(0) >> (64 - min(w.last-w.firs
 
 // sinceLoss returns the mask of the sequences after the newest loss.
 func (w *Window) sinceLoss() uint64 { return 1<<bits.TrailingZeros64(w.lost) - 1 }
+
+// sinceAnswer returns the mask of the sequences after the newest answer.
+func (w *Window) sinceAnswer() uint64 { return 1<<bits.TrailingZeros64(w.done&^w.lost) - 1 }
 
 // wasDown reports whether a failing path has lost too much in a row for chance.
 func (w *Window) wasDown(now time.Duration) bool {

@@ -60,8 +60,7 @@ func (w *Window) isBeyondChance() bool {
 
 // unanswered returns how many probes after the newest answered one are lost or overdue.
 func (w *Window) unanswered() int {
-	sinceAnswer := uint64(1)<<bits.TrailingZeros64(w.done&^w.lost) - 1
-	return bits.OnesCount64(w.overdue & sinceAnswer)
+	return bits.OnesCount64(w.overdue & w.sinceAnswer())
 }
 
 // noteShare remembers how the path loses probes, which decides how many answers show a repair.
